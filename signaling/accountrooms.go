@@ -17,7 +17,7 @@ var (
 	// A reset of the links may have been part of a transfer, so such a room does not go to its creator.
 	claimForCreator = Domain.Query(`INSERT INTO room_access (room, owner) VALUES (?, ?)
 		ON CONFLICT (room) DO UPDATE SET owner = excluded.owner WHERE room_access.owner = '' AND room_access.links = 0`)
-	transferRooms = Domain.Query(`UPDATE room_access SET owner = ?, links = ? WHERE owner = ? AND space = ''
+	transferRooms = Domain.Query(`UPDATE room_access SET owner = ?, links = ? WHERE owner = ? AND space = '' AND NOT unlisted
 		AND NOT EXISTS (SELECT 1 FROM personal_room p WHERE p.room = room_access.room)
 		AND NOT EXISTS (SELECT 1 FROM closed_room c WHERE c.room = room_access.room)
 		AND NOT EXISTS (SELECT 1 FROM scheduled_meeting s WHERE s.room = room_access.room AND s.account <> room_access.owner)`)
@@ -92,7 +92,7 @@ func (s ownerStore) openPersonal(ctx context.Context, account string) (string, e
 	err = rooms.db.Update(ctx, func(tx *store.Tx) error {
 		moved, err := tx.Exec(movePersonal, successor, room)
 		if err == nil && moved > 0 { // otherwise a concurrent request has won
-			_, err = tx.Exec(insertOwnership, successor, account, "")
+			_, err = tx.Exec(insertOwnership, successor, account, "", false)
 		}
 		if err != nil {
 			return err
@@ -103,7 +103,7 @@ func (s ownerStore) openPersonal(ctx context.Context, account string) (string, e
 }
 
 // TransferRooms gives a leaver's rooms to another account, ends their tokens, and returns their
-// number. It omits the personal room and those of spaces. Call Schedule.TransferAll first.
+// number. It omits the personal room, unlisted rooms and those of spaces. Call Schedule.TransferAll first.
 func (s ownerStore) TransferRooms(ctx context.Context, from, to string) (int, error) {
 	var count int64
 	err := s.RecordRooms(ctx, from)

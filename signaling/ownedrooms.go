@@ -20,7 +20,7 @@ const (
 
 var (
 	selectOwnedRoom  = Domain.Query(ownedColumns + `WHERE a.room = ?`)
-	selectOwnedRooms = Domain.Query(ownedColumns + `WHERE a.owner = ? AND a.space = '' AND COALESCE(s.account, a.owner) = a.owner
+	selectOwnedRooms = Domain.Query(ownedColumns + `WHERE a.owner = ? AND a.space = '' AND NOT a.unlisted AND COALESCE(s.account, a.owner) = a.owner
 		AND NOT EXISTS (SELECT 1 FROM closed_room x WHERE x.room = a.room) ORDER BY personal DESC, used DESC, a.room LIMIT ? OFFSET ?`)
 	closeWithReason = Domain.Query(`INSERT INTO closed_room (room, closed, reason) VALUES (?, ?, ?) ON CONFLICT (room) DO NOTHING`)
 	setCloseReason  = Domain.Query(`UPDATE closed_room SET reason = ? WHERE room = ? AND reason = ''`)
@@ -30,7 +30,7 @@ var (
 // the moderator of a space, or an application. Another owner's room is refused like an unknown one.
 type OwnedRooms struct{ Service *Service }
 
-// List returns a page of the calling account's open rooms, without those of spaces.
+// List returns a page of the calling account's open rooms, without unlisted ones and those of spaces.
 func (m OwnedRooms) List(ctx context.Context, offset int) (wire.OwnedRooms, error) {
 	s := m.Service
 	account, db := s.cfg.findOwnerAccount(ctx), s.access.findDatabase()

@@ -23,7 +23,7 @@ var (
 	selectOwnership = Domain.Query(`SELECT COALESCE(s.account, a.owner, ''), COALESCE(a.space, ''), COALESCE(c.reason, '')
 		FROM (SELECT CAST(? AS TEXT) AS room) r LEFT JOIN scheduled_meeting s ON s.room = r.room
 		LEFT JOIN room_access a ON a.room = r.room LEFT JOIN closed_room c ON c.room = r.room`)
-	insertOwnership = Domain.Query(`INSERT INTO room_access (room, owner, space) VALUES (?, ?, ?)`)
+	insertOwnership = Domain.Query(`INSERT INTO room_access (room, owner, space, unlisted) VALUES (?, ?, ?, ?)`)
 	claimForSpace   = Domain.Query(`INSERT INTO room_access (room, space) VALUES (?, ?)
 		ON CONFLICT (room) DO UPDATE SET space = excluded.space WHERE room_access.space = ''`)
 )

@@ -106,7 +106,7 @@ func (r managedRoom) switchRoom(tx *store.Tx, link wire.ReplacedLink) error {
 		query store.Query
 		args  []any
 	}{
-		{insertOwnership, []any{link.Room, r.caller, r.owner.space}},
+		{insertOwnership, []any{link.Room, r.caller, r.owner.space, false}},
 		{movePersonal, []any{link.Room, r.id}},
 		{moveRoomName, []any{link.Room, r.id}},
 		{copyScheduled, []any{link.Room, r.caller, link.Code, r.id}},

@@ -24,6 +24,8 @@ type MeetingRequest struct {
 	// ID of a space of the calling account, which then owns the room: its members join directly, and
 	// everyone else knocks.
 	Space string `json:"space,omitempty" limit:"64 bytes"`
+	// Omit the new room from the account's list of rooms, because its link is never shared.
+	Unlisted bool `json:"unlisted,omitempty"`
 }
 
 // Meeting is the response to POST /api/v1/meetings.

@@ -70,7 +70,7 @@ export class Connection {
     await this.publishing.set('microphone', true);
     signal.throwIfAborted();
     if (this.store.get().own.microphone.problem) throw new Failure('microphone');
-    const [call, { room, hostToken }] = await Promise.all([findCall(), openMeeting(undefined, { encryption: 'required', lobby: true })]);
+    const [call, { room, hostToken }] = await Promise.all([findCall(), openMeeting(undefined, { encryption: 'required', lobby: true, unlisted: true })]);
     signal.throwIfAborted();
     this.hostToken = hostToken;
     this.store.dispatch({ type: 'preview', room, pin: 'required' });
