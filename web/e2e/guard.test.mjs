@@ -47,7 +47,7 @@ async function createMeeting(t, lang, prepare) {
 test('a guest, WHIP, WHEP and the operator cannot end the encryption', { timeout }, async (t) => {
   const { host, room } = await createMeeting(t, 'en')
   await lock(host, 'encrypted')
-  assert.match(ctl('conferences', 'get', room).stdout, /end-to-end \(preferred, guarded\)/)
+  assert.match(ctl('conferences', 'get', room).stdout, /by participants \(preferred, guarded\)/)
   for (const args of [['recording', 'start', room], ['encryption', 'set', room, 'off']]) assert.match(ctl(...args).stderr, /guarded, so only a host can/)
 
   const offer = (path, file) => host.do(async ([url, body]) => {

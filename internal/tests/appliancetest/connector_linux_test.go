@@ -97,7 +97,7 @@ func TestStandaloneConnector(t *testing.T) {
 	speak()
 	connector.Kill()
 	must.WaitFor(t, "the recording to fail", func() bool { return host.Recording().Ended == wire.RecordingFailed && !hasRecorder() })
-	if out, _ := lab.RunCombined(t, "ctl", "-data", dir, "conferences", "list"); !strings.Contains(out, "end-to-end (required)") {
+	if out, _ := lab.RunCombined(t, "ctl", "-data", dir, "conferences", "list"); !strings.Contains(out, "by participants (required)") {
 		t.Error(out)
 	}
 

@@ -125,12 +125,18 @@ func (v conferencesGet) Run(c *ctl.Client) error {
 	})
 }
 
+// describeEncryption says "end-to-end" only under the policy that refuses connectors, because the admin
+// API does not report whether one holds the keys.
 func describeEncryption(e admin.MeetingEncryption) string {
+	label := "by participants"
+	if e.Policy == "zero-trust" {
+		label = "end-to-end"
+	}
 	if e.Guarded {
 		e.Policy += ", guarded"
 	}
 	if e.EndToEnd {
-		return "end-to-end (" + e.Policy + ")"
+		return label + " (" + e.Policy + ")"
 	}
 	var causes []string
 	for _, c := range e.Causes {
