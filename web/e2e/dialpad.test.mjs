@@ -10,6 +10,7 @@ import { hangUp, listenForSounds, prompt, stopsRinging } from './calls.mjs'
 import { agree } from './consent.mjs'
 import { DeskPhone, deskTone, hears, makeMicrophoneFile, microphoneTone } from './deskphone.mjs'
 import { chromium, chromiumFlags, Server, until } from './lab.mjs'
+import { call as callApi } from './library.mjs'
 import { checkScreen, laptop, phone as small } from './meetingui.mjs'
 import { Device } from './messaging.mjs'
 import { phoneTone, startPhone } from './phone.mjs'
@@ -91,6 +92,14 @@ test('an uncertified gateway needs consent, and a failed call gives its reason',
   await dial(alice, '415-555-0107')
   await inPhase(alice, 'ended', 'could be a meeting code')
   await alice.click('dismiss-call')
+})
+
+test('a call leaves no room in the list of rooms', options, async () => {
+  await dial(alice, '+44 20 7946 0000')
+  await inPhase(alice, 'ended', 'not allowed')
+  await alice.click('dismiss-call')
+  const { rooms } = await callApi(alice.page, 'GET', '/api/v1/rooms')
+  assert.deepEqual(rooms.map(({ personal }) => personal), [true])
 })
 
 test('the gateway stays until the browser has read why a call failed', options, async (t) => {
