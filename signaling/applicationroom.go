@@ -8,8 +8,8 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// createForApplication returns an unused room ID that is valid only while its application is stored.
-func (r *Rooms) createForApplication(ctx context.Context) (string, error) {
+// createMarked returns an unused room ID that is valid only while its origin is stored.
+func (r *Rooms) createMarked(ctx context.Context) (string, error) {
 	if err := r.checkCreation(); err != nil {
 		return "", err
 	}
@@ -21,15 +21,15 @@ func (r *Rooms) createForApplication(ctx context.Context) (string, error) {
 	}
 }
 
-// checkApplicationStored refuses an application's room that the database has lost, as in a restore.
+// checkOriginStored refuses an owned room that the database has lost, as in a restore.
 // It would otherwise admit everyone who has its link.
-func (r *Rooms) checkApplicationStored(ctx context.Context, room string) error {
+func (r *Rooms) checkOriginStored(ctx context.Context, room string) error {
 	if !r.ids.IsMarked(room) {
 		return nil
 	}
 	origin, err := r.loadOrigin(ctx, room)
 	if err == nil && origin == (roomOrigin{}) {
-		return refuse(wire.RoomClosed, "the room is closed because the server has no record of its application", "have the application create a new room")
+		return refuse(wire.RoomClosed, "the room is closed because the server has no record of its owner", "ask the owner to create a new room")
 	}
 	return err
 }

@@ -23,6 +23,9 @@ func (o roomOrigin) merge(later roomOrigin) roomOrigin {
 	return roomOrigin{o.guarded || later.guarded, cmp.Or(later.organization, o.organization), cmp.Or(o.application, later.application)}
 }
 
+// hasOwner reports whether an account or an application created the room.
+func (o roomOrigin) hasOwner() bool { return o.organization != "" || o.application != "" }
+
 // findRooms returns the Rooms that stores the origins; nil if the Config has none, in which case no
 // room is guarded.
 func (c *Config) findRooms() *Rooms {

@@ -28,8 +28,8 @@ func (r *Rooms) createSuccessor(ctx context.Context, room, account string) (stri
 		return "", err
 	}
 	create := r.Create
-	if origin.application != "" {
-		create = r.createForApplication
+	if origin.hasOwner() {
+		create = r.createMarked
 	}
 	successor, err := create(ctx)
 	if err == nil {

@@ -132,7 +132,7 @@ func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
 	}
 	closed, reason, err := r.readClosure(ctx, proper)
 	if err == nil {
-		err = r.checkApplicationStored(ctx, proper)
+		err = r.checkOriginStored(ctx, proper)
 	}
 	if errors.Is(err, ErrDatabaseUnavailable) && r.env.HasMeeting != nil && r.env.HasMeeting(proper) {
 		return proper, nil

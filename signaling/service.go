@@ -437,8 +437,8 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	find := s.cfg.Directory.Create
 	if q.Personal {
 		find = s.personal
-	} else if key.Application != "" {
-		find = s.cfg.findRooms().createForApplication
+	} else if _, builtIn := s.cfg.Directory.(*Rooms); key.Application != "" || builtIn && origin.hasOwner() {
+		find = s.cfg.findRooms().createMarked
 	}
 	room, err := find(ctx)
 	if err == nil && !q.Personal {

@@ -253,6 +253,15 @@ func TestRoomsFindTheirOwners(t *testing.T) {
 	session.expect("removed", "account-ended")
 	guest.awaitTokenStatus(instant.Room, 410)
 	ownerless.join(asHost, hostToken, "")
+
+	t.Log("a room of which the database has no record, as after a restore, admits nobody")
+	created := ann.api.create("/meetings", "")
+	replaced := ann.api.create("/rooms/"+created.Room+"/replace-link", "")
+	call := ann.api.create("/meetings", `{"space":%q}`, ann.createSpace(bob).ID())
+	must.Get(db.ExecContext(t.Context(), `DELETE FROM room_access; DELETE FROM room_origin; DELETE FROM closed_room`))(t)
+	for _, room := range []string{created.Room, replaced.Room, call.Room} {
+		guest.expect("POST /meetings/"+room+"/token", "", 410, "no record of its owner")
+	}
 }
 
 // The caller's appliance holds the room, and learns the members from the space's home.
