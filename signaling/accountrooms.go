@@ -70,7 +70,8 @@ func (s ownerStore) RecordRooms(ctx context.Context, account string) error {
 // RefreshMeetings makes the meetings on this node read their owners again, after RecordRooms for a leaver.
 func (s ownerStore) RefreshMeetings() { s.svc.access.ownerRevision.Add(1) }
 
-// openPersonal returns an account's personal room. One that was closed gets a successor.
+// openPersonal returns an account's personal room. One that was closed, or whose ID is of a replaced
+// seed, gets a successor.
 func (s ownerStore) openPersonal(ctx context.Context, account string) (string, error) {
 	cfg := &s.svc.cfg
 	if err := s.RecordRooms(ctx, account); err != nil && !errors.Is(err, ErrDatabaseUnavailable) {
@@ -82,7 +83,7 @@ func (s ownerStore) openPersonal(ctx context.Context, account string) (string, e
 	}
 	canonical, err := cfg.Directory.Lookup(ctx, room)
 	rooms, ok := cfg.Addresses.(*Rooms)
-	if !ok || rooms.db == nil || !errors.Is(err, &wire.Error{Code: wire.RoomClosed}) {
+	if !ok || rooms.db == nil || !errors.Is(err, &wire.Error{Code: wire.RoomClosed}) && !errors.Is(err, errRoomNotFound) {
 		return canonical, err
 	}
 	successor, err := rooms.createSuccessor(ctx, room, account)

@@ -61,7 +61,7 @@ func scanOwnedRoom(row store.Row) (r wire.OwnedRoom, err error) {
 func (m OwnedRooms) Get(ctx context.Context, room string) (wire.OwnedRoom, error) {
 	ctx, r, err := m.authorizeCaller(ctx, room)
 	if err == nil {
-		_, err = r.rooms.Lookup(ctx, r.id)
+		err = r.rooms.checkOpen(ctx, r.id)
 	}
 	var found []wire.OwnedRoom
 	if err == nil {
@@ -122,7 +122,7 @@ func (m OwnedRooms) authorizeCaller(ctx context.Context, room string) (_ context
 	}
 	var allowed bool
 	if s.access.findDatabase() != nil {
-		r.id, allowed = r.rooms.ids.Parse(room)
+		r.id, allowed = r.rooms.parseStored(room)
 	}
 	if allowed && key.Application != "" {
 		var origin roomOrigin

@@ -51,7 +51,7 @@ func (r *Rooms) createSuccessor(ctx context.Context, room, account string) (stri
 // replaceLink prepares a successor that nobody knows, and then switches to it in one transaction. In a
 // space, the caller becomes the organizer, who alone can announce the new link.
 func (r managedRoom) replaceLink(ctx context.Context) (link wire.ReplacedLink, err error) {
-	if _, err := r.rooms.Lookup(ctx, r.id); err != nil {
+	if err := r.rooms.checkOpen(ctx, r.id); err != nil {
 		return link, err
 	}
 	if err := r.svc.cfg.Policy.Open(ctx, Caller{}, r.caller == ""); err != nil {

@@ -16,7 +16,7 @@ var (
 		AND NOT EXISTS (SELECT 1 FROM closed_room WHERE closed_room.room = room_name.room)`)
 	claimRoomName = Domain.Query(`INSERT INTO room_name (application, name_hash, room, settings) VALUES (?, ?, ?, ?)
 		ON CONFLICT (application, name_hash) DO UPDATE SET room = excluded.room, settings = excluded.settings
-		WHERE EXISTS (SELECT 1 FROM closed_room WHERE closed_room.room = room_name.room)`)
+		WHERE room_name.room = ? OR EXISTS (SELECT 1 FROM closed_room WHERE closed_room.room = room_name.room)`)
 )
 
 // namedRoom is an application's request for the room with a name.
@@ -38,14 +38,16 @@ func (n namedRoom) open(ctx context.Context, c Caller) (m wire.Meeting, err erro
 	read := func(tx *store.Tx) error {
 		return tx.One(selectRoomName, []any{n.application, nameHash}, &room, &settings)
 	}
-	if err = rooms.db.View(ctx, read); errors.Is(err, store.ErrNone) {
+	err = rooms.db.View(ctx, read)
+	if _, valid := rooms.ids.Parse(room); errors.Is(err, store.ErrNone) || err == nil && !valid {
+		stale := room // an ID of a replaced seed, or empty
 		unnamed := n.request
 		unnamed.RoomName = ""
 		if m, err = n.svc.OpenMeeting(ctx, c, unnamed); err != nil {
 			return m, err
 		}
 		err = rooms.db.Update(ctx, func(tx *store.Tx) error {
-			if _, err := tx.Exec(claimRoomName, n.application, nameHash, m.Room, n.encodeSettings()); err != nil {
+			if _, err := tx.Exec(claimRoomName, n.application, nameHash, m.Room, n.encodeSettings(), stale); err != nil {
 				return err
 			}
 			return read(tx)

@@ -16,7 +16,11 @@ func (s *Schedule) authorizeOrganizer(ctx context.Context, account, room, verb s
 	if err != nil {
 		return scheduleEntry{}, err
 	}
-	e, err := s.lookup(ctx, room)
+	room, _ = s.store.rooms.parseStored(room)
+	if err := s.store.rooms.checkOpen(ctx, room); err != nil {
+		return scheduleEntry{}, err
+	}
+	e, err := s.store.findRoom(ctx, room)
 	switch {
 	case isUnscheduled(err):
 		return scheduleEntry{}, errUnscheduled
@@ -30,7 +34,7 @@ func (s *Schedule) authorizeOrganizer(ctx context.Context, account, room, verb s
 // space, or has an invitation to it, even a canceled one.
 func (s *Schedule) refuseStranger(ctx context.Context, account, room string) (ownership, error) {
 	owners := ownerStore{s.svc}
-	canonical, ok := s.store.rooms.ids.Parse(room)
+	canonical, ok := s.store.rooms.parseStored(room)
 	if !ok {
 		return ownership{}, owners.countRefusal(errUnscheduled)
 	}

@@ -115,7 +115,7 @@ func (s *Schedule) Cancellation(ctx context.Context, room string) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
-	canonical, _ := s.store.rooms.ids.Parse(room)
+	canonical, _ := s.store.rooms.parseStored(room)
 	i := slices.IndexFunc(rows, func(r invitationRow) bool { return r.meeting.room == canonical && r.notice == "cancelled" })
 	if i < 0 {
 		return nil, refuse(wire.NotFound, "you have no canceled invitation to this room", "")
@@ -129,7 +129,7 @@ func (s *Schedule) Cancellation(ctx context.Context, room string) ([]byte, error
 }
 
 func (s *Schedule) lookupEvenIfClosed(ctx context.Context, room string) (scheduleEntry, error) {
-	canonical, ok := s.store.rooms.ids.Parse(room)
+	canonical, ok := s.store.rooms.parseStored(room)
 	if !ok {
 		return scheduleEntry{}, errUnscheduled
 	}
