@@ -8,13 +8,12 @@ import { closeRoom, fetchOwnedRoom, listOwnedRooms, replaceLink } from '../../..
 import { linkOf, pinOfLink } from '../../../lib/route';
 import type { OwnedRoom, OwnedRooms } from '../../../lib/wire';
 import { Button } from '../../../ui/components/button';
-import { Dialog, confirmAction } from '../../../ui/components/dialog';
+import { Dialog, confirmAction, openDialog } from '../../../ui/components/dialog';
 import { Loaded } from '../../../ui/components/feedback';
 import { useQuery } from '../../../ui/components/query';
 import { ago, t } from '../../../ui/i18n';
 import { roomsText } from '../../../ui/text/rooms';
 import type { App } from '../app';
-import { openRoomsDialog } from './open';
 
 async function loadRooms(room: string, offset: number): Promise<OwnedRooms> {
   if (!room) return listOwnedRooms(offset);
@@ -52,7 +51,7 @@ function RoomItem({ app, owned: { room, personal, space, title, usedAt }, isList
     async run() {
       const link = await replaceLink(room);
       app.meetings.refresh();
-      if (app.state.room !== room) return openRoomsDialog(app, link.room);
+      if (app.state.room !== room) return openDialog(<RoomsDialog app={app} room={link.room} />);
       if (app.state.screen === 'meeting') app.leave();
       setTimeout(() => void app.go(link.room, pinOfLink(link.url))); // the page handles the end of the meeting first
     },
@@ -63,7 +62,7 @@ function RoomItem({ app, owned: { room, personal, space, title, usedAt }, isList
     async run() {
       await closeRoom(room);
       app.meetings.refresh();
-      if (isListed) openRoomsDialog(app);
+      if (isListed) openDialog(<RoomsDialog app={app} room="" />);
       else if (app.state.screen === 'preview') app.goHome();
     },
   });
