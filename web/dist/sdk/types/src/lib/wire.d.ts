@@ -1789,6 +1789,8 @@ export interface MeetingRequest {
      * knocks. At most 64 bytes.
      */
     space?: string;
+    /** Omit the new room from the account's list of rooms, because its link is never shared. */
+    unlisted?: boolean;
 }
 /** Meeting is the response to POST /api/v1/meetings. */
 export interface Meeting {

@@ -1,2 +1,0 @@
-
-import"./playerdialog-CSE00MXs.js";import{En as e,Jn as t,ur as n}from"./index-i0ECOHgZ.js";import{n as r,t as i}from"./recordinglist-3jgk2vAO.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?t(e,{name:`recordings`,title:n(`recordings.title`),onClose:()=>a.dialog(``),children:t(i,{model:s})}):null}export{a as RecordingsDialog};

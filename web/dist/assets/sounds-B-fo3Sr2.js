@@ -1,2 +1,0 @@
-
-export{n as playSound}from"./sounds-DXfs35Z3.js";
