@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/client/backend"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -18,8 +19,8 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-func (b appBackEnd) connect(node *lab.Node) client.Application {
-	return client.Application{URL: node.URL, Key: b.formatBearer(), TLS: appliancelab.InsecureTLS()}
+func (b appBackEnd) connect(node *lab.Node) backend.Application {
+	return backend.Application{URL: node.URL, Key: b.formatBearer(), TLS: appliancelab.InsecureTLS()}
 }
 
 // createConcurrently requests one name from all nodes at once.
