@@ -70,7 +70,8 @@ func (r *restorer) reportSet(targets []Target) {
 		fmt.Fprintf(r.out, "warning: %d recordings are not in the backup, because backup.recordings was off\n", r.set.Recordings)
 	}
 	fmt.Fprintf(r.out, "warning: a restore loses all changes after %s. Members who were removed from a space since then are back and can read new messages: "+
-		"remove them again, and repeat later deactivations, revocations and legal holds\n", formatTime(made))
+		"remove them again. Meeting links that were replaced and rooms that were closed since then work again: have their owners repeat that. "+
+		"Also repeat later deactivations, revocations and legal holds\n", formatTime(made))
 }
 
 // reportLaterSet reports that the services have written a set without the appliance. That fails a

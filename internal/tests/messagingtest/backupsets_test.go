@@ -132,7 +132,7 @@ func checkKitRestore(t *testing.T, to, toml string, warnings ...string) {
 	l.expect(false, "restore --force --kit "+l.kit, "stop it first")
 
 	l.destroy()
-	warnings = append(warnings, "Members who were removed", "1 of 1 directories", "is authenticated")
+	warnings = append(warnings, "Members who were removed", "rooms that were closed since then work again", "1 of 1 directories", "is authenticated")
 	l.expect(true, "restore --verify --kit "+l.kit, warnings...)
 	l.expect(true, "restore --kit "+l.kit, warnings...)
 	must.Succeed(t, l.Restart(must.Context(t)))
