@@ -59,8 +59,6 @@ const (
 	uplinkPatience = 2
 	quotaPatience  = 4
 	urgentDemand   = 1.2 // needs none
-	// reservePatience is the same for the oldest meeting, so that a backlog can drain first.
-	reservePatience = 15
 
 	// excuseInterval is the least number of samples between two excuses that no reduction accompanies.
 	excuseInterval = 25
@@ -73,8 +71,6 @@ const (
 type sharedGovernor struct {
 	governor
 	patience int
-	// findReserve returns the level beyond which the oldest meeting loses video, or 0 if it is alone.
-	findReserve func() int
 
 	limit   string
 	reduced bool // by the last sample; the next one shows only a part of the effect
@@ -90,22 +86,10 @@ func (g *sharedGovernor) addSample(demand, media float64, overflowed bool) {
 		g.saturatedSamples = 0
 		g.restoreVideo(demand, sharedShedTo, 1)
 	} else if !g.reduced && (g.saturatedSamples >= g.patience || overflowed || demand > urgentDemand) {
-		g.shedExcess(1-sharedShedTo/demand, overflowed)
+		g.reduceVideo(int(math.Ceil((1-sharedShedTo/demand)*float64(maxReduction-g.reduction))), overflowed)
 	}
 	g.reduced = g.reduction > before
 	g.updateStage()
-}
-
-// shedExcess takes a share of the remaining video.
-func (g *sharedGovernor) shedExcess(share float64, overflowed bool) {
-	steps := int(math.Ceil(share * float64(maxReduction-g.reduction)))
-	switch reserve := g.findReserve(); {
-	case g.reduction < reserve && g.reduction+steps >= reserve:
-		steps, g.saturatedSamples = reserve-g.reduction, 0
-	case g.reduction == reserve && reserve > 0 && g.saturatedSamples < reservePatience && (!overflowed || g.saturatedSamples < reservePatience/3):
-		steps = 0
-	}
-	g.reduceVideo(steps)
 }
 
 // sharedResources measures and governs a node's CPU quota and its uplink.
@@ -116,10 +100,10 @@ type sharedResources struct {
 	excuseIn      int // samples
 }
 
-func newSharedResources(uplinkRate int64, findReserve func() int) sharedResources {
+func newSharedResources(uplinkRate int64, base governor) sharedResources {
 	return sharedResources{
-		quota:       sharedGovernor{patience: quotaPatience, findReserve: findReserve},
-		uplink:      sharedGovernor{patience: uplinkPatience, findReserve: findReserve},
+		quota:       sharedGovernor{patience: quotaPatience, governor: base},
+		uplink:      sharedGovernor{patience: uplinkPatience, governor: base},
 		quotaMeter:  cpuquota.Meter{Root: os.DirFS("/")},
 		uplinkMeter: uplink.NewMeter(float64(uplinkRate)),
 	}
@@ -162,7 +146,7 @@ func (r *sharedResources) governUplink(u uplink.Usage) (excuse bool) {
 	return excuse
 }
 
-// govern measures both resources, unless the node has no sessions.
+// govern measures both resources, unless the node is idle. A standby is not: a takeover can fill its uplink at once.
 func (r *sharedResources) govern(n *Node, shards []loadSample, idle bool) {
 	if idle {
 		r.governQuota(cpuquota.Usage{}, nil)

@@ -24,7 +24,7 @@ func TestSharedResourceSettles(t *testing.T) {
 		{"four times", 4, 0, OverloadRefusesJoins, 33},
 	} {
 		for _, ceiling := range []float64{1, 9} { // a quota does not show by how much it is exceeded
-			g := sharedGovernor{patience: quotaPatience, findReserve: func() int { return 30 }}
+			g := sharedGovernor{patience: quotaPatience, governor: newTestGovernor(30)}
 			peak := 0
 			for range 100 {
 				media := c.media * (1 - float64(g.reduction)/maxReduction)
@@ -45,7 +45,7 @@ func TestSharedResourceSettles(t *testing.T) {
 }
 
 func TestOldestConferenceOutlastsABacklog(t *testing.T) {
-	g := sharedGovernor{patience: quotaPatience, findReserve: func() int { return 20 }}
+	g := sharedGovernor{patience: quotaPatience, governor: newTestGovernor(20)}
 	levels := map[int]int{}
 	for range 60 {
 		g.addSample(1, 1, false)
@@ -57,7 +57,7 @@ func TestOldestConferenceOutlastsABacklog(t *testing.T) {
 }
 
 func TestBudgetNamesTheScarcestResource(t *testing.T) {
-	r := newSharedResources(0, func() int { return 0 })
+	r := newSharedResources(0, newTestGovernor(0))
 	var thread governor
 	for _, step := range []struct {
 		quota, uplink float64
@@ -83,15 +83,15 @@ func TestBudgetNamesTheScarcestResource(t *testing.T) {
 func TestNewestConferencesLoseVideoFirst(t *testing.T) {
 	for _, c := range []struct {
 		level  int
-		shards []float64
+		shards []int
 		want   []float64 // the newest conference first
 	}{
-		{0, []float64{0, 0}, []float64{0, 0, 0, 0}},
-		{5, []float64{0, 0}, []float64{0.5, 0, 0, 0}},
-		{25, []float64{0, 0}, []float64{1, 1, 0.5, 0}},
-		{40, []float64{0, 0}, []float64{1, 1, 1, 1}},
-		{0, []float64{0.75, 0}, []float64{0, 1, 0, 0.5}},
-		{10, []float64{0.25, 0}, []float64{1, 0.5, 0, 0}},
+		{0, []int{0, 0}, []float64{0, 0, 0, 0}},
+		{5, []int{0, 0}, []float64{0.5, 0, 0, 0}},
+		{25, []int{0, 0}, []float64{1, 1, 0.5, 0}},
+		{40, []int{0, 0}, []float64{1, 1, 1, 1}},
+		{0, []int{30, 0}, []float64{0, 1, 0, 0.5}},
+		{10, []int{10, 0}, []float64{1, 0.5, 0, 0}},
 	} {
 		var loads []videoLoad
 		for _, i := range []int64{3, 2, 1, 0} {

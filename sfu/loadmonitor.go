@@ -32,7 +32,7 @@ type shardCounters struct {
 // StartLoadShedding turns on overload protection: the node moves sessions off a busy shard, reduces
 // video, and reports its stage in Load. Call it at most once, before Close.
 func (n *Node) StartLoadShedding() {
-	shared := newSharedResources(n.cfg.UplinkRate, func() int { return findReserve(listVideoLoads(n)) })
+	shared := newSharedResources(n.cfg.UplinkRate, newGovernor(n, allShards))
 	n.assessor.Go((&loadMonitor{node: n, shared: shared}).run)
 }
 
@@ -40,6 +40,9 @@ func (n *Node) StartLoadShedding() {
 func (m *loadMonitor) run() {
 	n := m.node
 	m.governors, m.last = make([]governor, len(n.shards)), make([]shardCounters, len(n.shards))
+	for i := range m.governors {
+		m.governors[i] = newGovernor(n, i)
+	}
 	for wait, before := governorInterval, (Load{}); ; {
 		select {
 		case <-n.closing:
@@ -47,12 +50,12 @@ func (m *loadMonitor) run() {
 		case <-time.After(wait):
 		}
 		samples := m.sampleShards()
-		m.shared.govern(n, samples, before.Sessions == 0)
+		m.shared.govern(n, samples, before.Sessions+before.StandbySessions == 0)
 		m.governShards(samples)
 		m.balanceShards()
 		load := n.Load()
 		m.logChange(before, load)
-		if before, wait = load, governorInterval; load.Sessions == 0 && isRelieved(load) && !m.isOverloaded() {
+		if before, wait = load, governorInterval; load.Sessions+load.StandbySessions == 0 && isRelieved(load) && !m.isOverloaded() {
 			wait = time.Second
 		}
 	}
@@ -90,13 +93,14 @@ func (m *loadMonitor) sampleShards() []loadSample {
 // governShards publishes the node's state, and reduces or restores video.
 func (m *loadMonitor) governShards(samples []loadSample) {
 	n, shared := m.node, max(m.shared.quota.reduction, m.shared.uplink.reduction)
-	shares, used := make([]float64, len(samples)), 0.0
-	n.mu.Lock()
+	levels, used := make([]int, len(samples)), 0.0
 	for i, sample := range samples {
-		g := &m.governors[i]
-		g.addSample(sample)
+		m.governors[i].addSample(sample) // may take n.mu
+	}
+	n.mu.Lock()
+	for i, g := range m.governors {
 		n.loads[i].overload, n.loads[i].videoReduction = g.stage, max(g.reduction, shared)
-		shares[i], used = float64(g.reduction)/maxReduction, used+g.utilization/float64(len(samples))
+		levels[i], used = g.reduction, used+g.utilization/float64(len(samples))
 	}
 	n.overload, n.budget = m.shared.findScarcest(findLeastOverload(n.loads), used)
 	n.used = BudgetStats{Threads: used, CPUQuota: m.shared.quota.utilization, Uplink: m.shared.uplink.utilization}
@@ -106,9 +110,9 @@ func (m *loadMonitor) governShards(samples []loadSample) {
 		gcdefer.Relax()
 	}
 
-	sheds := shared > 0 || slices.Max(shares) > 0
+	sheds := shared > 0 || slices.Max(levels) > 0
 	if sheds || m.sheds {
-		shedVideo(n, shared, shares)
+		shedVideo(n, shared, levels)
 	}
 	m.sheds = sheds
 }

@@ -51,6 +51,9 @@ const (
 	restoreDebt   = 5  // delays the first restoring step by the time of so many steps
 	easeSamples   = 25 // saturated, before a shard that keeps up is reduced by one step
 	reopenSamples = 15 // below relaxed, before new meetings are accepted
+	// reservePatience is the number of saturated samples before the oldest meeting is reduced, so that a
+	// backlog can drain first.
+	reservePatience = 15
 )
 
 // loadSample describes a shard during one governorInterval.
@@ -68,6 +71,9 @@ func (s loadSample) needsShedding() bool {
 
 // governor derives a shard's stage of overload from its samples.
 type governor struct {
+	// findReserve returns the level beyond which the oldest meeting loses video, or 0 if it is alone.
+	findReserve func() int
+
 	stage       Overload
 	reduction   int     // from 0 to maxReduction
 	utilization float64 // smoothed over about a second
@@ -132,11 +138,18 @@ func (g *governor) adjustReduction(s loadSample) {
 		step *= 2
 	}
 	if g.reduction > 0 || g.stage != OverloadNone && s.overflowed || g.saturatedSamples > 2 { // a single stall spans up to two samples
-		g.reduceVideo(step)
+		g.reduceVideo(step, s.overflowed)
 	}
 }
 
-func (g *governor) reduceVideo(steps int) {
+// reduceVideo pauses before it reaches the oldest meeting.
+func (g *governor) reduceVideo(steps int, overflowed bool) {
+	switch reserve := g.findReserve(); {
+	case g.reduction < reserve && g.reduction+steps >= reserve:
+		steps, g.saturatedSamples = reserve-g.reduction, 0
+	case g.reduction == reserve && reserve > 0 && g.saturatedSamples < reservePatience && (!overflowed || g.saturatedSamples < reservePatience/3):
+		steps = 0
+	}
 	g.reduction, g.headroom = min(maxReduction, g.reduction+steps), -restoreDebt
 }
 

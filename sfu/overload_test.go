@@ -22,8 +22,26 @@ func (g *governor) feed(samples int, utilization, packetRate float64) (stages []
 	return slices.Compact(stages)
 }
 
+func newTestGovernor(reserve int) governor {
+	return governor{findReserve: func() int { return reserve }}
+}
+
+func TestSlowdownSparesTheOldestMeeting(t *testing.T) {
+	for _, overflowed := range []bool{false, true} {
+		g := newTestGovernor(30)
+		g.feed(50, 0.7, 70_000)
+		for range 1600 * time.Millisecond / governorInterval {
+			g.addSample(loadSample{utilization: 1, backlog: 1, packetRate: 50_000, overflowed: overflowed})
+		}
+		brief := g.reduction
+		if g.feed(30, 1, 50_000); brief != 30 || g.reduction != maxReduction {
+			t.Errorf("overflowed %t: level %d after a brief slowdown, and %d after a long one", overflowed, brief, g.reduction)
+		}
+	}
+}
+
 func TestGovernorStages(t *testing.T) {
-	var g governor
+	g := newTestGovernor(0)
 	for _, step := range []struct {
 		name              string
 		samples           int
@@ -51,7 +69,7 @@ func TestGovernorStages(t *testing.T) {
 }
 
 func TestShortPeaksDoNotKeepANodeClosed(t *testing.T) {
-	var g governor
+	g := newTestGovernor(0)
 	g.feed(20, 0.85, 85_000)
 	for range 4 {
 		g.feed(9, 0.68, 70_000)
@@ -78,7 +96,7 @@ func TestBacklogExcludesSleepAndShortRounds(t *testing.T) {
 }
 
 func TestGovernorSettles(t *testing.T) {
-	var g governor
+	g := newTestGovernor(0)
 	var reductions []int
 	for range 1500 {
 		g.feed(1, min(1, 1.5-1.3*float64(g.reduction)/maxReduction), 50_000)
@@ -97,10 +115,10 @@ func TestOverloadedShardIsRelieved(t *testing.T) {
 		}
 	}
 	busy := governor{stage: OverloadRefusesMeetings, utilization: 0.85, packetRate: 80_000}
-	for other, want := range map[governor]float64{
-		{}: 0.5, {utilization: 0.4, packetRate: 40_000}: 0.25, {utilization: 0.4, packetRate: 70_000}: 0, {utilization: 0.6}: 0, busy: 0,
+	for other, want := range map[*governor]float64{
+		{}: 0.5, {utilization: 0.4, packetRate: 40_000}: 0.25, {utilization: 0.4, packetRate: 70_000}: 0, {utilization: 0.6}: 0, &busy: 0,
 	} {
-		if from, to, share := planBalance([]governor{other, busy}); share != want || share > 0 && (from != 1 || to != 0) {
+		if from, to, share := planBalance([]governor{*other, busy}); share != want || share > 0 && (from != 1 || to != 0) {
 			t.Errorf("with %+v: moves %v from %d to %d, want %v", other, share, from, to, want)
 		}
 	}

@@ -21,9 +21,8 @@ type videoLoad struct {
 	reduction []float64 // by shard, from 0 to 1 (audio only)
 }
 
-// shedVideo takes video from the newest conferences: for the node's level of reduction, and a share of
-// each shard's.
-func shedVideo(n *Node, level int, ofShards []float64) {
+// shedVideo takes video from the newest conferences, for the node's level of reduction and for each shard's.
+func shedVideo(n *Node, level int, ofShards []int) {
 	loads := listVideoLoads(n)
 	planShedding(loads, level, ofShards)
 	for _, l := range loads {
@@ -62,35 +61,48 @@ func measureVideoLoad(c *conference) videoLoad {
 	return l
 }
 
-// countSlots counts the slots of the oldest conference that has any, and those of the others.
-func countSlots(loads []videoLoad) (oldest, newer float64) {
+// allShards selects the whole node.
+const allShards = -1
+
+// slotCount holds the video slots of the oldest conference that has any, and those of the others.
+type slotCount struct{ oldest, newer float64 }
+
+func countSlots(loads []videoLoad, shard int) (c slotCount) {
 	for _, l := range loads {
-		if l.total > 0 {
-			oldest, newer = l.total, newer+oldest
+		slots := l.total
+		if shard != allShards {
+			slots = l.slots[shard]
+		}
+		if slots > 0 {
+			c = slotCount{slots, c.newer + c.oldest}
 		}
 	}
-	return oldest, newer
-}
-
-// findReserve returns the level of reduction at which only the oldest conference has video.
-func findReserve(loads []videoLoad) int {
-	oldest, newer := countSlots(loads)
-	return min(int(math.Ceil(maxReduction*newer/max(1, newer+oldest))), maxReduction-minReserveLevels)
+	return c
 }
 
 // minReserveLevels lets even a small conference pass through each limit on video.
 const minReserveLevels = 5
 
+// findReserve returns the level of reduction at which only the oldest conference has video.
+func (c slotCount) findReserve() int {
+	return min(int(math.Ceil(maxReduction*c.newer/max(1, c.newer+c.oldest))), maxReduction-minReserveLevels)
+}
+
+// countExcess returns the number of slots that a level of reduction takes.
+func (c slotCount) countExcess(level int) float64 {
+	reserve := c.findReserve()
+	return c.newer*float64(min(level, reserve))/float64(max(1, reserve)) + c.oldest*float64(max(0, level-reserve))/float64(maxReduction-reserve)
+}
+
+func newGovernor(n *Node, shard int) governor {
+	return governor{findReserve: func() int { return countSlots(listVideoLoads(n), shard).findReserve() }}
+}
+
 // planShedding sets the reductions. A conference loses video only after all newer ones have lost theirs.
-func planShedding(loads []videoLoad, level int, ofShards []float64) {
-	oldest, newer := countSlots(loads)
-	reserve := findReserve(loads)
-	nodeExcess := newer*float64(min(level, reserve))/float64(max(1, reserve)) + oldest*float64(max(0, level-reserve))/float64(maxReduction-reserve)
-	shardExcess := make([]float64, len(ofShards))
-	for _, l := range loads {
-		for i, slots := range l.slots {
-			shardExcess[i] += ofShards[i] * slots
-		}
+func planShedding(loads []videoLoad, level int, ofShards []int) {
+	nodeExcess, shardExcess := countSlots(loads, allShards).countExcess(level), make([]float64, len(ofShards))
+	for i, level := range ofShards {
+		shardExcess[i] = countSlots(loads, i).countExcess(level)
 	}
 	for j := range loads {
 		l := &loads[j]
