@@ -100,7 +100,7 @@ func Open(cfg Config) (_ *Meetings, err error) {
 		}
 	}()
 	m, media := &Meetings{}, &signaling.NodeMedia{}
-	m.MaxSessions, m.Close = cfg.Settings.Media.MaxSessions, closers.Close
+	m.MaxSessions, m.UplinkMbps, m.Close = cfg.Settings.Media.MaxSessions, cfg.Settings.Media.UplinkMbps, closers.Close
 	signals, err := newSignalingConfig(cfg, media)
 	if err != nil {
 		return nil, err

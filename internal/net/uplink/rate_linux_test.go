@@ -1,6 +1,7 @@
 package uplink
 
 import (
+	"net/netip"
 	"os/exec"
 	"testing"
 
@@ -19,7 +20,7 @@ func TestReadRate(t *testing.T) {
 			{"true", "missing", 0},
 			{"ip link add v0 type veth peer name v1", "v0", 10e9},
 			{replace + "tbf rate 30mbit burst 128k latency 50ms", "v0", 30e6},
-			{"true", "v1", 10e9},
+			{"ip address add 198.18.0.1/24 dev v1", "v1", 10e9},
 			{replace + "htb default 1" + class, "v0", 40e6},
 			{replace + "htb" + class, "v0", 10e9},
 			{"tc qdisc add dev lo root tbf rate 40gbit burst 1m latency 1ms", "lo", 40e9},
@@ -27,6 +28,11 @@ func TestReadRate(t *testing.T) {
 			out, err := exec.Command("sh", "-c", step.command).CombinedOutput()
 			if got := readRate(step.device); err != nil || got != step.want {
 				t.Errorf("%+v: got %v; %v %s", step, got, err, out)
+			}
+		}
+		for addr, want := range map[string]float64{"198.18.0.1:1": 10e9, "198.18.0.2:1": 0} {
+			if got := FindRate([]netip.AddrPort{netip.MustParseAddrPort(addr)}); got != want {
+				t.Errorf("FindRate(%s) = %v", addr, got)
 			}
 		}
 	})

@@ -7,6 +7,9 @@ package uplink
 import (
 	"cmp"
 	"math"
+	"net"
+	"net/netip"
+	"slices"
 	"time"
 )
 
@@ -146,6 +149,21 @@ func (m *Meter) updateRate(device string, throughput float64, elapsed time.Durat
 	}
 	m.links[device] = l
 	return findLowest(rate, l.observed)
+}
+
+// FindRate returns the lowest known rate of the devices that have one of the addresses, or 0. It needs no traffic.
+func FindRate(addrs []netip.AddrPort) (rate float64) {
+	devices, _ := net.Interfaces()
+	for _, device := range devices {
+		owned, _ := device.Addrs()
+		for _, a := range owned {
+			prefix, _ := netip.ParsePrefix(a.String())
+			if slices.ContainsFunc(addrs, func(b netip.AddrPort) bool { return b.Addr() == prefix.Addr() }) {
+				rate = findLowest(rate, readRate(device.Name))
+			}
+		}
+	}
+	return rate
 }
 
 // findLowest returns the lowest rate that is known.

@@ -265,7 +265,7 @@ func fullProcess() process {
 	return process{key: pki.NewKey().ID(), started: time.Now().UnixMilli(), digest: "0123456789ab", Info: node.Info{
 		ID: "n1", Incarnation: 1<<64 - 1, State: node.Draining, Version: "v1", Region: "eu", Zone: "a", WitnessOnly: true,
 		Link: v6, Media: []netip.AddrPort{v6},
-		Load: node.Load{Meetings: 1e5, Sessions: 1e6, StandbySessions: 2e6, MaxSessions: 3e6, CPU: 0.25, StrandedClients: 4096, Overload: 2, Resource: "cpu_quota", Used: 0.85},
+		Load: node.Load{Meetings: 1e5, Sessions: 1e6, StandbySessions: 2e6, MaxSessions: 3e6, CPU: 0.25, StrandedClients: 4096, Overload: 2, Resource: "cpu_quota", Used: 0.85, UplinkMbps: 1e5},
 	}}
 }
 

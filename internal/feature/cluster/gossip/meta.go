@@ -43,6 +43,7 @@ type meta struct {
 	Overload    uint8            `json:"o,omitempty"`
 	Resource    string           `json:"e,omitempty"`
 	Used        uint8            `json:"b,omitempty"` // percent
+	Uplink      uint32           `json:"p,omitempty"` // Mbit/s
 	Key         pki.KeyID        `json:"k"`
 	Started     int64            `json:"t"`
 	Digest      string           `json:"d"`
@@ -57,7 +58,7 @@ func encodeMeta(p process) []byte {
 	m := meta{
 		ID: p.ID, Incarnation: p.Incarnation, State: p.State, Version: label(p.Version), Region: label(p.Region), Zone: label(p.Zone),
 		WitnessOnly: p.WitnessOnly, Link: p.Link, Media: p.Media, Key: p.key, Started: p.started, Digest: p.digest,
-		Stranded: count(p.Load.StrandedClients), Overload: p.Load.Overload,
+		Stranded: count(p.Load.StrandedClients), Overload: p.Load.Overload, Uplink: count(p.Load.UplinkMbps),
 		Resource: p.Load.Resource, Used: uint8(math.Round(100 * min(max(p.Load.Used, 0), 1))),
 		Load: [5]uint32{
 			count(p.Load.Meetings), count(p.Load.Sessions), count(p.Load.StandbySessions), count(p.Load.MaxSessions),
@@ -99,7 +100,7 @@ func parseMeta(text []byte) (process, error) {
 		Load: node.Load{
 			Meetings: int(m.Load[0]), Sessions: int(m.Load[1]), StandbySessions: int(m.Load[2]), MaxSessions: int(m.Load[3]),
 			CPU: float64(m.Load[4]) / 1000, StrandedClients: int(m.Stranded), Overload: m.Overload,
-			Resource: m.Resource, Used: float64(m.Used) / 100,
+			Resource: m.Resource, Used: float64(m.Used) / 100, UplinkMbps: int(m.Uplink),
 		},
 	}}, nil
 }

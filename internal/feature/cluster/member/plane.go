@@ -1,12 +1,14 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/cascade"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/net/uplink"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 )
@@ -17,6 +19,7 @@ type MediaPlane struct {
 	Node        *sfu.Node
 	Cascade     *cascade.Media // nil on a single node
 	MaxSessions int
+	UplinkMbps  int // 0: that of the device
 }
 
 // ListMediaAddresses returns the UDP addresses at which clients reach the media port.
@@ -34,6 +37,7 @@ type loadMeter struct {
 	plane          *MediaPlane
 	last           node.Load
 	busy, lifetime uint64 // of all shards at the last measurement, in nanoseconds
+	uplinkReadAt   time.Time
 }
 
 func newLoadMeter(plane *MediaPlane) *loadMeter {
@@ -44,6 +48,9 @@ func (m *loadMeter) measure(load *node.Load) {
 	ctx, cancel := context.WithTimeout(context.Background(), 250*time.Millisecond)
 	defer cancel()
 	m.last.Meetings = m.plane.Service.Stats().Rooms
+	if time.Since(m.uplinkReadAt) >= time.Minute {
+		m.last.UplinkMbps, m.uplinkReadAt = cmp.Or(m.plane.UplinkMbps, int(uplink.FindRate(ListMediaAddresses(m.plane.Node))/1e6)), time.Now()
+	}
 	media := m.plane.Node.Load()
 	m.last.Overload, m.last.Resource, m.last.Used = uint8(media.Overload), string(media.Budget.Resource), media.Budget.Used
 	if stats, err := m.plane.Node.Stats(ctx); err == nil { // otherwise the last figures stand

@@ -54,6 +54,8 @@ type Load struct {
 	// Resource is its scarcest sfu.Resource, and Used the used share of that. Older releases send neither.
 	Resource string
 	Used     float64
+	// UplinkMbps is the rate of its uplink, or 0 if that is unknown.
+	UplinkMbps int
 }
 
 // Reachable reports whether the node is believed to be running.

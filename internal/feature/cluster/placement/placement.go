@@ -136,8 +136,8 @@ func hasReserve(members []node.Info) bool {
 }
 
 // Standbys returns the nodes that may be standbys of a meeting that self owns, best first: those in
-// the same region, then those in another failure domain, then those with headroom. Rendezvous
-// hashing breaks ties, which spreads the meetings of one node over all others.
+// the same region, then those in another failure domain, then those with headroom and a like uplink.
+// Rendezvous hashing breaks ties, which spreads the meetings of one node over all others.
 func Standbys(room string, self node.Info, members []node.Info) []node.Info {
 	ranked := slices.DeleteFunc(slices.Clone(members), func(n node.Info) bool { return !n.Eligible() || n.ID == self.ID })
 	slices.SortFunc(ranked, func(a, b node.Info) int {
@@ -145,10 +145,17 @@ func Standbys(room string, self node.Info, members []node.Info) []node.Info {
 			prefer(a.Region == self.Region, b.Region == self.Region),
 			prefer(failureDomain(a) != failureDomain(self), failureDomain(b) != failureDomain(self)),
 			prefer(hasHeadroom(a.Load), hasHeadroom(b.Load)),
+			cmp.Compare(gradeUplink(b.Load, self.Load), gradeUplink(a.Load, self.Load)),
 			cmp.Compare(weight(room, a.ID), weight(room, b.ID)),
 		)
 	})
 	return ranked
+}
+
+// gradeUplink returns a standby's uplink rate, up to half of the owner's, so that similar nodes tie.
+func gradeUplink(standby, owner node.Load) int {
+	const assumedMbps = 1000 // of a virtual device that reports none
+	return min(cmp.Or(standby.UplinkMbps, assumedMbps), cmp.Or(owner.UplinkMbps, assumedMbps)/2)
 }
 
 // hasHeadroom reports whether a node could take over more sessions than it already stands by for.

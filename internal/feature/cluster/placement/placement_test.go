@@ -126,6 +126,19 @@ func TestStandbys(t *testing.T) {
 	}
 }
 
+func TestStandbyWithASmallUplinkComesLast(t *testing.T) {
+	for _, owner := range []int{0, 100, 1000} {
+		m, first := newMembers(0, 0, 0, 0), map[node.ID]int{}
+		m[0].Load.UplinkMbps, m[1].Load.UplinkMbps, m[2].Load.UplinkMbps = owner, 20, 10_000
+		for i := range 100 {
+			first[Standbys(strconv.Itoa(i), m[0], m)[0].ID]++
+		}
+		if first["b"] > 0 || first["c"] < 30 || first["d"] < 30 {
+			t.Errorf("first standbys of an owner with %d Mbit/s: %v", owner, first)
+		}
+	}
+}
+
 func TestStandbysAreSpreadAndStable(t *testing.T) {
 	idle, busy, first := newMembers(0, 0, 0), newMembers(10, 40, 5), map[node.ID]int{}
 	for i := range 200 {
