@@ -15,6 +15,9 @@ func (a *Appliance) openAccess(ctx context.Context) (err error) {
 	if a.Access, err = access.Open(ctx, cfg); err != nil {
 		return err
 	}
+	if err := a.Access.AdoptSeed(ctx, a.Seed, a.isSeedNew); err != nil {
+		return err
+	}
 	if a.Accounts != nil {
 		handler := a.Accounts.Middleware(access.NewAccountHandler(a.Access, a.Events.Activity.Add))
 		a.Access.AddRoute(a.RecordRefusals(handler), access.AccountPath, access.AccountPath+"/")

@@ -33,6 +33,7 @@ import (
 // State is the state that all features share.
 type State struct {
 	Seed       token.Seed // each purpose derives its own key from this one secret
+	isSeedNew  bool       // this start generated it
 	Tokens     *signaling.Tokens
 	ownerToken string // for the banner; empty unless this start generated it
 	Store      *store.Store
@@ -87,6 +88,8 @@ func (a *Appliance) openCore(ctx context.Context) (err error) {
 }
 
 func (c *State) loadSecrets(dir string) (err error) {
+	_, err = os.Stat(datadir.Seed(dir))
+	c.isSeedNew = os.IsNotExist(err)
 	if c.Seed, err = token.LoadSeed(datadir.Seed(dir)); err != nil {
 		return err
 	}

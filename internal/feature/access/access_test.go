@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
@@ -39,7 +40,7 @@ type fixture struct {
 
 func eachEngine(t *testing.T, test func(fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		f := fixture{T: t, db: storetest.Open(t, e.Fresh(t), Domain, tokentable.Domain)}
+		f := fixture{T: t, db: storetest.Open(t, e.Fresh(t), Domain, tokentable.Domain, sharedstate.Domain)}
 		f.Grants = f.openNode(issuer.NewStatuses())
 		f.tokens = &adminaccess.Tokens{Table: tokentable.Table{Database: f.db}, Grants: f.Grants, Now: time.Now}
 		must.Succeed(t, f.db.Check(t.Context()))

@@ -30,6 +30,7 @@ var (
 	countTokens  = Domain.Query(`SELECT COUNT(*) FROM admin_tokens`)
 	touchToken   = Domain.Query(`UPDATE admin_tokens SET last_used = ? WHERE hash = ?`)
 	deleteToken  = Domain.Query(`DELETE FROM admin_tokens WHERE name = ?`)
+	deleteAll    = Domain.Query(`DELETE FROM admin_tokens`)
 )
 
 // Database runs transactions on a store that has Domain.
@@ -113,5 +114,11 @@ func DeleteToken(tx *store.Tx, g grant.Grant) error {
 	if err == nil && len(found) > 0 && found[0].Grant == g.ID {
 		_, err = tx.Exec(deleteToken, g.Subject)
 	}
+	return err
+}
+
+// DeleteAll deletes every named token. The caller revokes their grants.
+func DeleteAll(tx *store.Tx) error {
+	_, err := tx.Exec(deleteAll)
 	return err
 }
