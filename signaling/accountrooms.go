@@ -24,7 +24,7 @@ var (
 	transferPastMeetings = Domain.Query(`UPDATE scheduled_meeting SET account = ? WHERE account = ? AND ends <= ?`)
 )
 
-// readPersonal returns an account's personal room. The first one derives from the account's ID.
+// readPersonal returns an account's personal room. Until one is stored, it derives from the account's ID.
 func (r *Rooms) readPersonal(ctx context.Context, account string) (room string, stored bool, err error) {
 	if room = r.ids.Personal(account); r.db == nil {
 		return room, false, nil
@@ -43,7 +43,7 @@ func (s ownerStore) RecordRooms(ctx context.Context, account string) error {
 	if db == nil {
 		return nil
 	}
-	personal, stored, err := s.svc.cfg.findRooms().readPersonal(ctx, account)
+	_, stored, err := s.svc.cfg.findRooms().readPersonal(ctx, account)
 	if err != nil || stored {
 		return err
 	}
@@ -59,11 +59,7 @@ func (s ownerStore) RecordRooms(ctx context.Context, account string) error {
 				return err
 			}
 		}
-		_, err := tx.Exec(upsertOwner, personal, account)
-		if err == nil {
-			_, err = tx.Exec(insertPersonal, account, personal)
-		}
-		return err
+		return s.storeFirstPersonal(ctx, tx, account)
 	})
 }
 

@@ -107,11 +107,15 @@ func (s ownerStore) read(ctx context.Context, room string) (o ownership, err err
 	return o, nil
 }
 
-// load returns the ownership with the members.
+// load returns the ownership with the members. The rooms of a space that has none, as after its
+// deletion, are closed.
 func (s ownerStore) load(ctx context.Context, room string) (ownership, error) {
 	o, err := s.read(ctx, room)
 	if err == nil && o.space != "" {
 		o.members, err = s.listMembers(ctx, o.space)
+		if err == nil && len(o.members) == 0 && o.closure == "" && s.findSpaces() != nil {
+			o.closure = reasonClosed
+		}
 	}
 	return o, err
 }

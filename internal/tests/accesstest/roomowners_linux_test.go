@@ -29,7 +29,7 @@ func TestRoomOwners(t *testing.T) {
 	l := startOwnerCluster(t)
 	for name, check := range map[string]func(*testing.T, ownerLab){
 		"members": checkSpaceAdmission, "keys": checkKeysAfterRemoval, "organizer": checkRemovedOrganizer,
-		"links": checkNewLinks, "application": checkApplicationLinks, "leaver": checkLeaversRooms,
+		"links": checkNewLinks, "application": checkApplicationLinks, "leaver": checkLeaversRooms, "deletion": checkDeletedSpace,
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.t = t
@@ -68,6 +68,16 @@ func checkSpaceAdmission(t *testing.T, l ownerLab) {
 	waiting.expect("lobby", "admitted")
 	must.Succeed(t, space.Members().Remove(must.Context(t), eve.Account()))
 	invited.expect("removed", "membership-ended")
+}
+
+func checkDeletedSpace(_ *testing.T, l ownerLab) {
+	member, guest := l.addUser("dot"), l.newGuest()
+	space := member.createSpace(l.addUser("dan")).ID()
+	room := member.api.create("/meetings", `{"space":%q}`, space).Room
+	admitted := guest.knockAndEnter(room, member.join(asHost, room, "", ""), 2)
+	l.runCtl("messaging", "spaces", "delete", "--yes", space)
+	admitted.expect("removed", "room_closed")
+	guest.join("room_closed", room, "", admitted.Pass)
 }
 
 func checkKeysAfterRemoval(t *testing.T, l ownerLab) {
@@ -258,10 +268,12 @@ func TestRoomsFindTheirOwners(t *testing.T) {
 	created := ann.api.create("/meetings", "")
 	replaced := ann.api.create("/rooms/"+created.Room+"/replace-link", "")
 	call := ann.api.create("/meetings", `{"space":%q}`, ann.createSpace(bob).ID())
-	must.Get(db.ExecContext(t.Context(), `DELETE FROM room_access; DELETE FROM room_origin; DELETE FROM closed_room`))(t)
-	for _, room := range []string{created.Room, replaced.Room, call.Room} {
+	personal = bob.api.create("/meetings", `{"personal":true}`)
+	must.Get(db.ExecContext(t.Context(), `DELETE FROM personal_room; DELETE FROM room_access; DELETE FROM room_origin; DELETE FROM closed_room`))(t)
+	for _, room := range []string{created.Room, replaced.Room, call.Room, personal.Room} {
 		guest.expect("POST /meetings/"+room+"/token", "", 410, "no record of its owner")
 	}
+	bob.join(asHost, bob.api.create("/meetings", `{"personal":true}`).Room, "", "")
 }
 
 // The caller's appliance holds the room, and learns the members from the space's home.

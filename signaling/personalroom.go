@@ -1,0 +1,44 @@
+package signaling
+
+import (
+	"context"
+
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+var selectRoomUsed = Domain.Query(`SELECT EXISTS (SELECT 1 FROM room_origin WHERE room = r.room) OR EXISTS (SELECT 1 FROM room_access WHERE room = r.room)
+	OR EXISTS (SELECT 1 FROM door WHERE room = r.room) OR EXISTS (SELECT 1 FROM room_encryption WHERE room = r.room)
+	OR EXISTS (SELECT 1 FROM room_code WHERE room = r.room) OR EXISTS (SELECT 1 FROM closed_room WHERE room = r.room)
+	FROM (SELECT CAST(? AS TEXT) AS room) r`)
+
+// storeFirstPersonal gives an account its first personal room. Its ID is marked, so that the room is
+// closed if a restore loses it. The account keeps the ID that derives from its own if that is in use, or
+// if another caller acts for it, which leaves its organization unknown.
+func (s ownerStore) storeFirstPersonal(ctx context.Context, tx *store.Tx, account string) error {
+	cfg, ids := &s.svc.cfg, s.svc.cfg.findRooms().ids
+	derived, organization := ids.Personal(account), cfg.findCallerOrganization(ctx)
+	_, builtIn := cfg.Directory.(*Rooms)
+	room := derived
+	var used bool
+	if err := tx.One(selectRoomUsed, []any{derived}, &used); err != nil {
+		return err
+	}
+	for retry := !used && builtIn && organization != "" && cfg.Accounts.Account(ctx) == account; retry; {
+		room = ids.NewMarked()
+		if err := tx.One(selectRoomUsed, []any{room}, &retry); err != nil {
+			return err
+		}
+	}
+	if added, err := tx.Exec(insertPersonal, account, room); err != nil || added == 0 { // a concurrent request has won
+		return err
+	}
+	if _, err := tx.Exec(upsertOwner, room, account); err != nil || room == derived {
+		return err
+	}
+	if _, err := tx.Exec(upsertOrigin, room, int64(0), organization, ""); err != nil {
+		return err
+	}
+	// An earlier release may hand out the derived ID without a record, so that room needs its owner too.
+	_, err := tx.Exec(insertOwnership, derived, account, "", true)
+	return err
+}
