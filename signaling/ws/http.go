@@ -53,7 +53,7 @@ func (h *Handler) openMeeting(w http.ResponseWriter, r *http.Request) {
 		refuse(w, frontend.Status(err), err)
 		return
 	}
-	m.URL = "https://" + r.Host + "/m/" + m.Room + policy.LinkFragment()
+	m.URL = formatRoomURL(r, m.Room, policy)
 	m.Warning = warning
 	respond(w, http.StatusCreated, m)
 }

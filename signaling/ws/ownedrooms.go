@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling"
@@ -62,7 +63,18 @@ func (o ownerRoutes) replaceLink(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		var policy signaling.EncryptionPolicy
 		policy, err = signaling.Encryption{Service: o.rooms.Service}.Policy(r.Context(), link.Room)
-		link.URL = "https://" + r.Host + "/m/" + link.Room + policy.LinkFragment()
+		link.URL = formatRoomURL(r, link.Room, policy)
 	}
 	respondOrRefuse(w, http.StatusOK, link, err)
+}
+
+// formatRoomURL returns a room's link for an authenticated request. An API key that requires encryption
+// raises the policy of an existing room only when one of its tokens joins, so the link anticipates that.
+func formatRoomURL(r *http.Request, room string, policy signaling.EncryptionPolicy) string {
+	bearer, _ := frontend.Bearer(r)
+	keyID, _, _ := strings.Cut(bearer, ".")
+	if key, ok := apptoken.ParseKeyID(keyID); ok && key.RequiresEncryption() {
+		policy.Level = wire.EncryptionRequired
+	}
+	return "https://" + r.Host + "/m/" + room + policy.LinkFragment()
 }

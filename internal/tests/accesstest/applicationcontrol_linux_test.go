@@ -284,8 +284,12 @@ func TestApplicationKeyRequiresEncryption(t *testing.T) {
 	app, ctx := b.connect(b.node), must.Context(t)
 	expectErrorCode(t, wire.Forbidden, dropResult(app.CreateRoom(ctx, wire.MeetingRequest{Encryption: wire.EncryptionPreferred})))
 	created := must.Get(app.CreateRoom(ctx, wire.MeetingRequest{RoomName: "visit"}))(t)
-	if !strings.HasSuffix(created.URL, "#e2ee=required") {
-		t.Errorf("link %s", created.URL)
+	must.Get(lenient.connect(b.node).CreateRoom(ctx, wire.MeetingRequest{RoomName: "earlier"}))(t)
+	earlier := must.Get(app.CreateRoom(ctx, wire.MeetingRequest{RoomName: "earlier"}))(t)
+	for _, link := range []string{created.URL, earlier.URL, must.Get(app.ReplaceLink(ctx, earlier.Room))(t).URL} {
+		if !strings.HasSuffix(link, "#e2ee=required") {
+			t.Errorf("link %s", link)
+		}
 	}
 
 	lenient.offer(http.StatusCreated, "whep", lenient.sign(nil))
