@@ -89,8 +89,12 @@ func (t *Tokens) Opener(_ context.Context, text string) error {
 // IssueSeat implements Authenticator.
 func (t *Tokens) IssueSeat(ctx context.Context, p Principal) (string, time.Time, error) {
 	expires := grant.GetCaller(ctx).LimitExpiry(t.now().Add(SeatLife)).Truncate(time.Second)
+	prefix := "j_"
+	if p.ID == credential.GuestPrefix {
+		prefix = p.ID
+	}
 	text, err := t.Signer.Sign(p.credential.AddTo(token.Claims{
-		Audience: token.Join, Room: p.Room, Role: string(p.Role), Name: p.Name, Subject: p.Account, Domain: p.Domain, Metadata: p.Metadata, ID: id.New("j_"), Expires: expires,
+		Audience: token.Join, Room: p.Room, Role: string(p.Role), Name: p.Name, Subject: p.Account, Domain: p.Domain, Metadata: p.Metadata, ID: id.New(prefix), Expires: expires,
 	}))
 	return text, expires, err
 }

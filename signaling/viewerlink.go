@@ -201,6 +201,8 @@ func (l *roomViewerLink) listKeys(a *audience, after int64) (keys []string, chan
 	switch {
 	case r.departed.Load():
 		return nil, nil, refuseMoved()
+	case a.revoked && r.broadcast.excludesViewer(credential.Credential{}):
+		return nil, nil, refuseViewers()
 	case a.revoked:
 		return nil, nil, refuse(wire.Forbidden, "a host has revoked the viewer link", "")
 	case a != r.broadcast.audience:

@@ -17,6 +17,7 @@ type viewerPolicy interface {
 	AuthorizeCaller(ctx context.Context, feature string) error
 }
 
+// The web client selects its text by the words "no guests".
 func refuseViewers() *wire.Error {
 	return refuse(wire.Forbidden, "this organization allows no guests, and so no viewers", "sign in and join the meeting instead")
 }

@@ -337,7 +337,8 @@ test('the policy on guests ends a viewer link, and it and the switch refuse a ne
     await notice.waitFor()
   }
   await runCtl(server, 'policy', 'set', '--no-guests')
-  await showsText(viewer, 'revoked')
+  await showsText(viewer, 'no longer allows viewer links')
+  await viewer.page.screenshot({ path: join(pictures, 'viewer-link-disallowed.png') })
   await until('the link leaves the group', async () => !await linkOf(ann))
   await expectRefusal()
   await runCtl(server, 'features', 'set', 'broadcasts=off')

@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
 	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -124,9 +125,23 @@ func (a *Accounts) IssueSeat(ctx context.Context, p signaling.Principal) (string
 	case v.account != nil:
 		p.Name, p.Account, p.Domain = v.account.Name, v.account.Subject, v.account.Domain
 	case external && !a.guestsAllowed():
-		return "", time.Time{}, &wire.Error{Code: wire.Unauthorized, Message: "this organisation does not allow guests", Hint: "sign in and join again"}
+		return "", time.Time{}, refuseGuest()
+	case external:
+		p.ID = credential.GuestPrefix
 	}
 	return a.Tokens.IssueSeat(ctx, p)
+}
+
+// Join implements signaling.Policy: it refuses a token that a guest got before guests were forbidden.
+func (a *Accounts) Join(ctx context.Context, p signaling.Principal) error {
+	if strings.HasPrefix(p.ID, credential.GuestPrefix) && !a.guestsAllowed() {
+		return refuseGuest()
+	}
+	return a.OpenHouse.Join(ctx, p)
+}
+
+func refuseGuest() *wire.Error {
+	return &wire.Error{Code: wire.Unauthorized, Message: "this organisation does not allow guests", Hint: "sign in and join again"}
 }
 
 // AllowsJoining reports whether the caller may join meetings by link.

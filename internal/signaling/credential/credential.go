@@ -15,6 +15,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
+// GuestPrefix starts the ID of a join token that is valid only while guests are allowed. Package
+// signaling issues such a token for a Principal that has the prefix as its ID.
+const GuestPrefix = "j_guest_"
+
 // Credential is comparable. The zero value, which the tokens of earlier releases have, ends with
 // the first reset of its room's links.
 type Credential struct {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
@@ -46,4 +48,22 @@ func TestPolicyCoversViewers(t *testing.T) {
 			awaitRefusal(state != "on", user, path)
 		}
 	}
+}
+
+func TestPolicyEndsGuestsJoinTokens(t *testing.T) {
+	suite.Require(t, suite.Access)
+	a := appliancelab.Start(t, lab.Config{Services: true})
+	defer a.SignUpAdministrator(t).Close()
+	l := ownerLab{t, a.URL, a.Node, []appliancelab.Client{a.Client}}
+	ann, guest := l.addUser("ann"), l.newGuest()
+	room := ann.api.create("/meetings", "").Room
+	ofGuest, ofAccount := guest.requestToken(room, ""), ann.requestToken(room, "")
+	var ofOperator grantReply
+	must.Succeed(t, a.Node.Admin(must.Context(t), http.MethodPost, "/conferences/"+room+"/tokens", struct{}{}, &ofOperator))
+
+	l.runCtl("policy", "set", "--no-guests")
+	guest.awaitTokenStatus(room, http.StatusUnauthorized)
+	l.visitRoom(room).joinWith("does not allow guests", ofGuest, "")
+	l.visitRoom(room).joinWith("join.ok", ofAccount, "")
+	l.visitRoom(room).joinWith("join.ok", ofOperator.Token, "")
 }

@@ -12,8 +12,9 @@ export type ViewerAlarm = 'key' | 'rollback' | 'tampered' | 'undecryptable';
 /**
  * `unknown` is a link that was revoked or has ended before this page asked. `restarted` is one whose
  * epoch numbers have started again. That looks like a replay, so only the user may continue.
+ * `disallowed` is one that has ended because the organization forbids guests.
  */
-export type LinkEnd = 'incomplete' | 'unsupported' | 'revoked' | 'ended' | 'unknown' | 'restarted';
+export type LinkEnd = 'incomplete' | 'unsupported' | 'revoked' | 'disallowed' | 'ended' | 'unknown' | 'restarted';
 
 export interface ViewerKeysHooks {
   /** The first key has arrived. */
@@ -78,8 +79,8 @@ export class ViewerKeys {
     this.entered = Math.max(0, recallEpoch(link.id) - 1);
     for (let failures = 0, unknown = 0, outageAt = -Infinity; !this.closing.signal.aborted;) {
       const [started, before] = [performance.now(), this.entered];
-      const { keys, code } = await this.fetchKeys(link.token);
-      if (code === 'forbidden') return 'revoked';
+      const { keys, code, detail } = await this.fetchKeys(link.token);
+      if (code === 'forbidden') return detail?.includes('no guests') ? 'disallowed' : 'revoked';
       if (code === 'room_closed') return 'ended';
       unknown = code === 'not_found' ? unknown + 1 : 0;
       if (unknown > 0) this.after = 0; // the link may return in a new group
@@ -102,7 +103,7 @@ export class ViewerKeys {
     return 'ended';
   }
 
-  private async fetchKeys(token: string): Promise<{ keys: readonly string[]; code?: string }> {
+  private async fetchKeys(token: string): Promise<{ keys: readonly string[]; code?: string; detail?: string }> {
     const [kind] = this.unreported;
     const alarm = kind && this.unreported.delete(kind) ? `&alarm=${kind}` : '';
     try {
@@ -110,8 +111,8 @@ export class ViewerKeys {
         headers: { Authorization: `Bearer ${token}` }, credentials: 'omit', cache: 'no-store',
         signal: AbortSignal.any([this.closing.signal, AbortSignal.timeout(pollTimeoutMs)]),
       });
-      const { keys, code = 'internal' } = await response.json() as Partial<KeysResponse> & { code?: string };
-      return response.ok && Array.isArray(keys) ? { keys: keys.slice(0, 4) } : { keys: [], code };
+      const { keys, code = 'internal', detail = '' } = await response.json() as Partial<KeysResponse> & { code?: string; detail?: string };
+      return response.ok && Array.isArray(keys) ? { keys: keys.slice(0, 4) } : { keys: [], code, detail };
     } catch {
       return { keys: [], code: 'network' };
     }

@@ -14,7 +14,7 @@ import { Player } from './player';
 import type { ViewerProps } from './player';
 import type { Watching } from './watching';
 
-const permanentErrors = new Set(['link_incomplete', 'link_revoked']);
+const permanentErrors = new Set(['link_incomplete', 'link_revoked', 'link_disallowed']);
 const accessErrors = new Set(['unauthorized', 'token_expired', 'forbidden']);
 
 export function ViewerPage({ viewer }: { viewer: Watching }): VNode {

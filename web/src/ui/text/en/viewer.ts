@@ -22,6 +22,8 @@ export default {
   'hint.link_unsupported': 'Open the link in a current version of Chrome, Edge or Firefox.',
   'error.link_revoked': 'A host has revoked this viewer link.',
   'hint.link_revoked': 'Ask the host for a new link.',
+  'error.link_disallowed': 'This organization no longer allows viewer links.',
+  'hint.link_disallowed': 'If you have an account, ask the host for the meeting link.',
   'error.link_unknown': 'This viewer link was revoked, or its meeting has ended.',
   'hint.link_unknown': 'Ask the host for a new link.',
   'error.link_restarted': 'The server reports that the broadcast has restarted.',

@@ -24,6 +24,8 @@ export default {
   'hint.link_unsupported': '最新の Chrome、Edge、Firefox でリンクを開いてください。',
   'error.link_revoked': 'この視聴リンクは主催者によって無効にされました。',
   'hint.link_revoked': '主催者に新しいリンクを依頼してください。',
+  'error.link_disallowed': '組織の設定により、視聴リンクは利用できなくなりました。',
+  'hint.link_disallowed': 'アカウントをお持ちの場合は、主催者に会議のリンクを依頼してください。',
   'error.link_unknown': 'この視聴リンクは無効にされたか、会議が終了しています。',
   'hint.link_unknown': '主催者に新しいリンクを依頼してください。',
   'error.link_restarted': 'サーバーから、配信が再開されたとの通知がありました。',
