@@ -113,6 +113,7 @@ type memory struct {
 
 	Installation string `json:"installation,omitempty"` // ID that the full backup carries
 	Generation   string `json:"generation,omitempty"`
+	Secrets      string `json:"secrets,omitempty"` // see hashSecrets
 }
 
 // Open returns a keeper, which Run runs.
@@ -298,6 +299,10 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 	})
 	if err != nil {
 		return name, 0, err
+	}
+	if known.Secrets = k.hashSecrets(m); source.Full != nil && known.Secrets != k.known.Secrets {
+		k.known.Made = time.Time{} // discard this backup, and make a full one
+		return k.backUp(ctx, now)
 	}
 	if size, err = part.Seek(0, io.SeekCurrent); err != nil {
 		return name, 0, err

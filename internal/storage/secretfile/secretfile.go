@@ -9,6 +9,7 @@ package secretfile
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"crypto/tls"
 	"encoding/hex"
 	"errors"
@@ -23,7 +24,7 @@ import (
 )
 
 const repairAdvice = "only root and the service can decrypt it, on the machine that encrypted it; " +
-	"if `sotto doctor` fails too, run `sotto setup seal-key protect --kit FILE` with the recovery kit"
+	"if root cannot either, run `sotto setup seal-key protect`, and if that fails, `sotto setup seal-key protect --kit FILE` with the recovery kit"
 
 // HasSecretName reports whether a file has the name of a secret, or of a copy that a join or a change
 // of domain keeps. Every reader of such a file must use this package.
@@ -62,6 +63,16 @@ func Encode(path string, content []byte) ([]byte, error) {
 		return nil, fmt.Errorf("encrypt %s: %w; %s", path, err, repairAdvice)
 	}
 	return key.Encrypt(content), nil
+}
+
+// IdentifyKey returns a hash of the storage key that covers a path, or "" if there is no readable one.
+func IdentifyKey(path string) string {
+	if dir, protected := findProtectedDir(path); protected {
+		if key, err := ReadKey(dir); err == nil {
+			return fmt.Sprintf("%x", sha256.Sum256(key[:]))
+		}
+	}
+	return ""
 }
 
 // Decode reverses Encode.
