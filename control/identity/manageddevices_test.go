@@ -85,6 +85,28 @@ func TestOnlyManagedDevicesAreAdmitted(t *testing.T) {
 	})
 }
 
+func TestRevokeAllEndsEnrollmentTokens(t *testing.T) {
+	each(t, func(r *rig) {
+		ctx, alice := r.Context(), r.first()
+		bob, _ := r.join(alice, "bob")
+		token := createEnrollmentToken(r, alice)
+		issuer := r.last().Actor
+		must.Succeed(r.T, bob.Enroll(ctx, token.Token))
+		r.clock.advance(time.Second)
+		var ofOperator devicepolicy.EnrollmentToken
+		must.Succeed(r.T, core.DecodeJSON(r.operator(http.MethodPost, "/v1/enrollment-tokens", `{"name":"Other"}`).Body.String(), &ofOperator))
+
+		r.operator(http.MethodDelete, "/v1/users/"+issuer+"/grants", "")
+		r.refused(r.device().Enroll(ctx, token.Token), 403, "forbidden")
+		must.Succeed(r.T, r.device().Enroll(ctx, ofOperator.Token))
+		var list devicepolicy.EnrollmentTokens
+		must.Succeed(r.T, core.DecodeJSON(r.operator(http.MethodGet, "/v1/enrollment-tokens", "").Body.String(), &list))
+		if !list.Tokens[0].Ended || list.Tokens[0].Devices != 1 || list.Tokens[1].Ended {
+			r.Errorf("tokens %+v, want only the first ended, with Bob's device", list.Tokens)
+		}
+	})
+}
+
 // Row DV1.
 func TestPINAttemptsAreLimited(t *testing.T) {
 	each(t, func(r *rig) {

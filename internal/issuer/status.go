@@ -57,6 +57,8 @@ type AccountStatus struct {
 	Disabled time.Time `json:"disabled,omitzero"`
 	// Revoked is when everything that the account had issued was last revoked.
 	Revoked time.Time `json:"revoked,omitzero"`
+	// Wiped is when one of its devices was last wiped.
+	Wiped time.Time `json:"wiped,omitzero"`
 	// SignedOut is when all devices except KeptDevice were last signed out.
 	SignedOut  time.Time `json:"signedOut,omitzero"`
 	KeptDevice string    `json:"keptDevice,omitempty"`

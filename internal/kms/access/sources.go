@@ -45,6 +45,9 @@ func (m *Members) FindSourceEnd(owner, device string, issued time.Time) string {
 		return ""
 	}
 	user, _ := leaver.SplitAccount(owner)
+	if device == "" && m.statuses.Account(user).Wiped.After(issued) { // any device may have set the secret
+		return string(grant.DeviceWiped)
+	}
 	l := grant.Lineage{Account: user, Device: device, IssuedAt: issued.UnixMilli(), Binding: grant.BindAccount}
 	if m.statuses.Account(user).IsBot() { // its sources pause, resume and end with its key
 		l.Binding = grant.BindSignIns

@@ -1,6 +1,7 @@
 package accesstest
 
 import (
+	"database/sql"
 	"errors"
 	"fmt"
 	"net/http"
@@ -15,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
 // inboundPorts are the addresses of a node's inbound service.
@@ -74,4 +76,32 @@ func issueSpaceAddress(s grantScenario) issuedCredential {
 		}
 		return err == nil, err
 	}}
+}
+
+// Version 1.0.0 stored no device with an incoming webhook.
+func TestWipeEndsWebhookOfUnknownDevice(t *testing.T) {
+	suite.Require(t, suite.Access)
+	ports := reserveInboundPorts(t)
+	a := appliancelab.Start(t, lab.Config{Services: true, Node: map[int]lab.NodeConfig{0: ports.configureNode()}})
+	defer a.SignUpAdministrator(t).Close()
+	l := ownerLab{t, a.URL, a.Node, []appliancelab.Client{a.Client}}
+	ann, bob := l.addUser("ann"), l.addUser("bob")
+	createWebhook := func(owner, member *roomUser) grantCaller {
+		target := must.Get(url.Parse(must.Get(owner.createSpace(member).IncomingWebhooks().Create(must.Context(t), "Alerts"))(t).URL))(t)
+		target.Host = ports.https
+		return grantCaller{t: t, transport: appliancelab.NewClient(nil).HTTP.Transport, base: target.String()}
+	}
+	isAccepted := func(hook grantCaller) bool {
+		status, _ := hook.send(http.MethodPost, "", `{"text":"a"}`)
+		return status < http.StatusMultipleChoices
+	}
+	ofAnn, ofBob := createWebhook(ann, bob), createWebhook(bob, ann)
+	db := must.Get(sql.Open("sqlite", "file:"+filepath.Join(a.DataDir, "kms", "kms.db")+"?_pragma=busy_timeout(60000)"))(t)
+	defer db.Close()
+	must.Get(db.ExecContext(t.Context(), `UPDATE kr_source SET device = '', issued = 0`))(t)
+	must.WaitFor(t, "a post of Ann's webhook", func() bool { return isAccepted(ofAnn) })
+
+	l.runCtl("devices", "wipe", ann.id)
+	ofAnn.awaitStatus(http.StatusForbidden, http.MethodPost, "", `{"text":"a"}`)
+	must.WaitFor(t, "a post of Bob's webhook", func() bool { return isAccepted(ofBob) })
 }

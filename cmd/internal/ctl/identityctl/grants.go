@@ -155,7 +155,8 @@ const compromiseNote = "note\tthe account's links, tokens, keys and webhooks sti
 // Run revokes the grants of an account. The other services learn of it from the identity service.
 func (v grantsRevokeAll) Run(c *Client) error {
 	return c.callUser(v.userArg, http.MethodDelete, "/grants", nil, nil, ctl.PrintLine("signed out on all devices, and all grants revoked\n"+
-		"note\tthe password and the second factors still sign in; after a compromise, reset both and repeat this command"))
+		"note\tthe password and the second factors still sign in; after a compromise, reset both and repeat this command\n"+
+		"note\tif this is an administrator, replace their enrollment tokens, which have ended, and the SIP passwords that they set, which still work"))
 }
 
 // Run transfers a grant.

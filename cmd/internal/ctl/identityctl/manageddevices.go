@@ -72,7 +72,11 @@ func (v enrollmentList) Run(c *Client) error {
 	return c.callIdentity(http.MethodGet, "/enrollment-tokens"+v.query(), nil, &out, func(w io.Writer) {
 		fmt.Fprintln(w, "ID\tNAME\tCREATED\tDEVICES")
 		for _, t := range out.Tokens {
-			fmt.Fprintf(w, "%s\t%q\t%s\t%d\n", t.ID, t.Name, ctl.FormatTime(t.Created), t.Devices)
+			var note string
+			if t.Ended {
+				note = " (ended: enrolls no more devices)"
+			}
+			fmt.Fprintf(w, "%s\t%q\t%s\t%d%s\n", t.ID, t.Name, ctl.FormatTime(t.Created), t.Devices, note)
 		}
 		fmt.Fprintf(w, "-\tunmanaged\t-\t%d\n", out.Unmanaged)
 	})

@@ -28,8 +28,8 @@ const (
 )
 
 var (
-	insertToken      = core.Domain.Query(`INSERT INTO id_enrollment_token (id, organisation, name, digest, created) VALUES (?, ?, ?, ?, ?)`)
-	selectTokens     = core.Domain.Query(`SELECT id, name, created FROM id_enrollment_token WHERE organisation = ? ORDER BY created, id`)
+	insertToken      = core.Domain.Query(`INSERT INTO id_enrollment_token (id, organisation, name, digest, created, issuer) VALUES (?, ?, ?, ?, ?, ?)`)
+	selectTokens     = core.Domain.Query(`SELECT id, name, created, digest = id FROM id_enrollment_token WHERE organisation = ? ORDER BY created, id`)
 	selectToken      = core.Domain.Query(`SELECT id, organisation FROM id_enrollment_token WHERE digest = ?`)
 	deleteToken      = core.Domain.Query(`DELETE FROM id_enrollment_token WHERE id = ? AND organisation = ?`)
 	selectEnrollment = core.Domain.Query(`SELECT coalesce(max(token), '') FROM id_enrollment WHERE thumbprint = ?`)
@@ -45,6 +45,7 @@ type EnrollmentToken struct {
 	Name    string    `json:"name"`
 	Created time.Time `json:"created"`
 	Devices int       `json:"devices" doc:"Signed-in devices that are enrolled with the token."`
+	Ended   bool      `json:"ended,omitempty" doc:"The token enrolls no more devices, because all grants of its issuer were revoked."`
 	Token   string    `json:"token,omitempty" doc:"Returned only on creation."`
 }
 
@@ -100,7 +101,7 @@ func (s *Enrollments) Register(api huma.API) {
 func readTokens(tx *store.Tx, organisation string) ([]EnrollmentToken, error) {
 	return store.All(tx, selectTokens, []any{organisation}, func(row store.Row) (t EnrollmentToken, err error) {
 		var created int64
-		err = row.Scan(&t.ID, &t.Name, &created)
+		err = row.Scan(&t.ID, &t.Name, &created, &t.Ended)
 		t.Created = store.Time(created)
 		return t, err
 	})
@@ -137,7 +138,7 @@ func (s *Enrollments) createToken(ctx context.Context, in *createTokenIn) (*rout
 		} else if len(existing) >= maxTokens {
 			return problem.New(http.StatusConflict, fmt.Sprintf("an organization can have at most %d enrollment tokens", maxTokens), "revoke one first")
 		}
-		_, err := tx.Exec(insertToken, t.ID, organisation, t.Name, s.secrets.Digest(tokenPurpose, t.Token), store.Micros(t.Created))
+		_, err := tx.Exec(insertToken, t.ID, organisation, t.Name, s.secrets.Digest(tokenPurpose, t.Token), store.Micros(t.Created), core.CallerOf(ctx).Actor())
 		return err
 	}))
 }

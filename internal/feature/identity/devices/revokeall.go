@@ -9,6 +9,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
+// endEnrollmentTokens replaces each digest with the ID, which no token matches. Deleting the tokens would
+// also end their enrollments, and could block every device of the organization at once.
+var endEnrollmentTokens = core.Domain.Query(`UPDATE id_enrollment_token SET digest = id WHERE issuer = ?`)
+
 // RevokeIssued signs out all devices of an account, and revokes everything that it has issued at any
 // service. The caller writes the audit record.
 func (s *Sessions) RevokeIssued(tx *store.Tx, account string) error {
@@ -31,6 +35,9 @@ func (s *Sessions) RevokeIssued(tx *store.Tx, account string) error {
 		}
 	}
 	if _, err := issuance.DeleteCodesBy(tx, account); err != nil { // in one statement, because an import issues many
+		return err
+	}
+	if _, err := tx.Exec(endEnrollmentTokens, account); err != nil {
 		return err
 	}
 	if err := s.endCredentials(tx, account, grant.Revoked, func(c issuance.Credential) bool { return !c.IsRevoked() }); err != nil {

@@ -206,6 +206,9 @@ func (w *Wipes) Request(tx *store.Tx, a core.Account, device, actor string) erro
 	if a.State != core.Active { // its credentials have ended already
 		return nil
 	}
+	if err := status.RecordWipe(tx, a.ID, w.core.Now()); err != nil {
+		return err
+	}
 	return w.announceWipes(tx, known, sessions)
 }
 

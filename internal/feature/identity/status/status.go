@@ -22,15 +22,15 @@ const (
 	lastCounter     = "status"
 	checksumCounter = "status checksum"
 
-	accountColumns = `account, number, organisation, owner, state, disabled, signed_out, kept_device, roles, lost_roles, revoked`
+	accountColumns = `account, number, organisation, owner, state, disabled, signed_out, kept_device, roles, lost_roles, revoked, wiped`
 )
 
 var (
 	putCounter = core.Domain.Query(`INSERT INTO id_counter (name, last) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET last = excluded.last`)
 	getRecord  = core.Domain.Query(`SELECT ` + accountColumns + ` FROM id_account_status WHERE account = ?`)
-	putRecord  = core.Domain.Query(`INSERT INTO id_account_status (` + accountColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (account) DO UPDATE
+	putRecord  = core.Domain.Query(`INSERT INTO id_account_status (` + accountColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (account) DO UPDATE
 		SET number = excluded.number, owner = excluded.owner, state = excluded.state, disabled = excluded.disabled, signed_out = excluded.signed_out,
-		kept_device = excluded.kept_device, roles = excluded.roles, lost_roles = excluded.lost_roles, revoked = excluded.revoked`)
+		kept_device = excluded.kept_device, roles = excluded.roles, lost_roles = excluded.lost_roles, revoked = excluded.revoked, wiped = excluded.wiped`)
 	addBaseline = core.Domain.Query(`INSERT INTO id_account_status (account, organisation, owner, state, roles)
 		SELECT a.id, a.organisation, coalesce(b.owner, ''), 'active', a.roles FROM id_account a LEFT JOIN id_bot b ON b.account = a.id WHERE a.id = ?
 		ON CONFLICT (account) DO NOTHING`)
@@ -50,13 +50,13 @@ var (
 )
 
 func scanRecord(row store.Row) (a issuer.AccountStatus, err error) {
-	var disabled, signedOut, revoked int64
+	var disabled, signedOut, revoked, wiped int64
 	var roles, lostRoles string
-	if err := row.Scan(&a.ID, &a.Number, &a.Organization, &a.Owner, &a.State, &disabled, &signedOut, &a.KeptDevice, &roles, &lostRoles, &revoked); err != nil {
+	if err := row.Scan(&a.ID, &a.Number, &a.Organization, &a.Owner, &a.State, &disabled, &signedOut, &a.KeptDevice, &roles, &lostRoles, &revoked, &wiped); err != nil {
 		return a, err
 	}
 	a.Disabled, a.SignedOut, a.Roles = core.DecodeTime(disabled), core.DecodeTime(signedOut), strings.Fields(roles)
-	a.Revoked = core.DecodeTime(revoked)
+	a.Revoked, a.Wiped = core.DecodeTime(revoked), core.DecodeTime(wiped)
 	err = core.DecodeJSON(lostRoles, &a.LostRoles)
 	return a, err
 }
@@ -109,7 +109,7 @@ func writeRecord(tx *store.Tx, a issuer.AccountStatus, now time.Time) error {
 		return err
 	}
 	_, err = tx.Exec(putRecord, a.ID, number, a.Organization, a.Owner, string(a.State), max(0, store.Micros(a.Disabled)), max(0, store.Micros(a.SignedOut)),
-		a.KeptDevice, strings.Join(a.Roles, " "), lostRoles, max(0, store.Micros(a.Revoked)))
+		a.KeptDevice, strings.Join(a.Roles, " "), lostRoles, max(0, store.Micros(a.Revoked)), max(0, store.Micros(a.Wiped)))
 	return err
 }
 
@@ -188,6 +188,19 @@ func RecordRevocation(tx *store.Tx, account string, now time.Time) error {
 	if a.Revoked = now; a.IsActive() {
 		a.Disabled = now // for verifiers of releases that do not read Revoked
 	}
+	return writeRecord(tx, a, now)
+}
+
+// RecordWipe lists that a device of an account was wiped, for credentials whose device is unknown.
+func RecordWipe(tx *store.Tx, account string, now time.Time) error {
+	if err := SaveBaseline(tx, account); err != nil {
+		return err
+	}
+	a, err := core.QueryOne(tx, getRecord, scanRecord, account)
+	if err != nil {
+		return err
+	}
+	a.Wiped = now
 	return writeRecord(tx, a, now)
 }
 

@@ -82,7 +82,7 @@ function TokenList({ tokens, unmanaged }: Identity['EnrollmentTokens']): VNode {
     <>
       <DataTable label={t('tokens')} rows={tokens} rowKey={({ id }) => id} empty={t('empty')}
         columns={[
-          { header: common('name'), cell: ({ name }) => <strong>{name}</strong> },
+          { header: common('name'), cell: ({ name, ended }) => <><strong>{name}</strong>{ended && <div class="help">{t('ended')}</div>}</> },
           { header: t('created'), kind: 'nowrap', cell: ({ created }) => formatDate(created) },
           { header: t('devices'), cell: ({ devices }) => String(devices) },
         ]}

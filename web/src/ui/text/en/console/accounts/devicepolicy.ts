@@ -24,6 +24,7 @@ export default {
   unmanagedCount: 'Unmanaged devices that are signed in: {count}',
   browserPolicy: 'For Chrome and Edge on computers, deploy this browser policy:',
   link: 'For other browsers and phones, deploy this link as a managed bookmark or web clip:',
+  ended: 'Enrolls no more devices, because its creator’s access was revoked. Deploy a new token.',
   revoke: 'Revoke',
   revokeTitle: 'Revoke {name}?',
   revokeMessage: 'Signed-in devices that become unmanaged: {count}. If unmanaged devices are blocked, they lose access.',
