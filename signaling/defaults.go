@@ -90,7 +90,7 @@ func (t *Tokens) Opener(_ context.Context, text string) error {
 func (t *Tokens) IssueSeat(ctx context.Context, p Principal) (string, time.Time, error) {
 	expires := grant.GetCaller(ctx).LimitExpiry(t.now().Add(SeatLife)).Truncate(time.Second)
 	prefix := "j_"
-	if p.ID == credential.GuestPrefix {
+	if p.ID == credential.GuestPrefix || p.ID == credential.OAuthPrefix {
 		prefix = p.ID
 	}
 	text, err := t.Signer.Sign(p.credential.AddTo(token.Claims{

@@ -128,7 +128,30 @@ func (o *ownerRules) enforce(ctx context.Context) {
 		o.endMeeting(ctx, refusal)
 	case last.space != "":
 		_ = r.admission.admitColleagues(ctx, decider{}) // new members; repeated at the next tick
+		for _, sess := range o.listSubstituteHosts() {
+			_ = moderation{room: r, host: sess}.changeRole(ctx, sess, wire.RoleHost) // repeated likewise
+		}
 	}
+}
+
+// listSubstituteHosts returns the moderators in a meeting that has no host, and whose organizer is no
+// longer a member. An OAuth client does not host for its user. It takes the room's lock.
+func (o *ownerRules) listSubstituteHosts() (moderators []*Session) {
+	o.room.mu.Lock()
+	defer o.room.mu.Unlock()
+	if !o.excludes(o.account) {
+		return nil
+	}
+	for _, sess := range o.room.seated {
+		switch p := &sess.principal; {
+		case !p.isPerson():
+		case p.Role == wire.RoleHost:
+			return nil
+		case p.Role == wire.RoleParticipant && o.isHost(p.Account) && !strings.HasPrefix(p.ID, credential.OAuthPrefix):
+			moderators = append(moderators, sess)
+		}
+	}
+	return moderators
 }
 
 func (o *ownerRules) endMeeting(ctx context.Context, why *wire.Error) {

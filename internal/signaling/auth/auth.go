@@ -124,6 +124,9 @@ func (a *Accounts) IssueSeat(ctx context.Context, p signaling.Principal) (string
 	switch v, external := callerFrom(ctx); {
 	case v.account != nil:
 		p.Name, p.Account, p.Domain = v.account.Name, v.account.Subject, v.account.Domain
+		if a.IsApplication(ctx) {
+			p.ID = credential.OAuthPrefix
+		}
 	case external && !a.guestsAllowed():
 		return "", time.Time{}, refuseGuest()
 	case external:

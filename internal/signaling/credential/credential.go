@@ -15,9 +15,12 @@ import (
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
-// GuestPrefix starts the ID of a join token that is valid only while guests are allowed. Package
-// signaling issues such a token for a Principal that has the prefix as its ID.
-const GuestPrefix = "j_guest_"
+// These prefixes of a join token's ID say who requested it. Package signaling issues such a token for a
+// Principal that has the prefix as its ID.
+const (
+	GuestPrefix = "j_guest_" // valid only while guests are allowed
+	OAuthPrefix = "j_oauth_" // lacks the rights of its account as a room's owner
+)
 
 // Credential is comparable. The zero value, which the tokens of earlier releases have, ends with
 // the first reset of its room's links.

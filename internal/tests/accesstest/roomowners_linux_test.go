@@ -30,6 +30,7 @@ func TestRoomOwners(t *testing.T) {
 	for name, check := range map[string]func(*testing.T, ownerLab){
 		"members": checkSpaceAdmission, "keys": checkKeysAfterRemoval, "organizer": checkRemovedOrganizer,
 		"links": checkNewLinks, "application": checkApplicationLinks, "leaver": checkLeaversRooms, "deletion": checkDeletedSpace,
+		"substitute": checkSubstituteHost,
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.t = t
@@ -68,6 +69,17 @@ func checkSpaceAdmission(t *testing.T, l ownerLab) {
 	waiting.expect("lobby", "admitted")
 	must.Succeed(t, space.Members().Remove(must.Context(t), eve.Account()))
 	invited.expect("removed", "membership-ended")
+}
+
+func checkSubstituteHost(t *testing.T, l ownerLab) {
+	moderator, organizer := l.addUser("meg"), l.addUser("ned")
+	space := moderator.createSpace(organizer)
+	room := organizer.api.create("/meetings", `{"space":%q}`, space.ID()).Room
+	removed, present := organizer.join(asHost, room, "", ""), moderator.join("join.ok", room, "", "")
+	must.Succeed(t, space.Members().Remove(must.Context(t), organizer.Account()))
+	removed.expect("removed", "membership-ended")
+	present.expect("role", asHost)
+	l.newGuest().knockAndEnter(room, present, 2)
 }
 
 func checkDeletedSpace(_ *testing.T, l ownerLab) {
