@@ -116,6 +116,8 @@ func parseConnection(database string) (*pgx.ConnConfig, error) {
 		return nil, err
 	}
 	cfg.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // works through a pooler
+	// The simple protocol requires it, also in a database of another encoding.
+	cfg.ConnConfig.RuntimeParams["client_encoding"] = "UTF8"
 	return cfg.ConnConfig, nil
 }
 

@@ -89,6 +89,7 @@ func TestCreateDatabaseWithoutSuperuser(t *testing.T) {
 	for _, statement := range [][2]string{
 		{"postgres", "SELECT pg_reload_conf()"},
 		{"postgres", "CREATE ROLE admin LOGIN CREATEROLE NOINHERIT PASSWORD 'typed'"},
+		{"postgres", "ALTER ROLE admin SET client_encoding = 'SQL_ASCII'"}, // as after initdb without a locale
 		{"postgres", "CREATE DATABASE sotto_other"},
 		{"postgres", "ALTER DATABASE template0 ALLOW_CONNECTIONS true"},
 	} {
