@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
+	"github.com/sotto-edge/sotto/internal/feature/setup"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
@@ -136,7 +137,13 @@ func (c setupJoin) Run(env environment, node provision.Node) error {
 		return err
 	}
 	ctx := context.Background()
-	return node.Join(ctx, invitation, provision.JoinConfig{Overrides: c.Set, Force: c.Force, JoinService: func(l provision.Layout, name, bundle string) error {
+	protectKeys := func() {
+		setup.ProtectJoinedNode(ctx, node.ConfigFile, func() (setup.Node, error) {
+			l, err := node.Load()
+			return describeSetupNode(l.Config, node.ConfigFile, l.DataDir), err
+		}, node.Out)
+	}
+	return node.Join(ctx, invitation, provision.JoinConfig{Overrides: c.Set, Force: c.Force, ProtectKeys: protectKeys, JoinService: func(l provision.Layout, name, bundle string) error {
 		if instance, ok := listInstances(l)[name]; ok && !instance.HasJoined(ctx) {
 			return instance.Join(ctx, bundle, c.Force, node.Out)
 		}

@@ -102,11 +102,13 @@ func TestDebianCluster(t *testing.T) {
 		m.await("sotto ctl sip status", m.run("hostname"))
 	}
 
-	second.run("sotto setup seal-key protect")
-	checkClusterMaintenance(t, first, second)
-	first.run("sotto setup seal-key unprotect")
-	second.run("sotto setup seal-key unprotect")
 	for _, m := range nodes {
+		m.run(`cd /var/lib/sotto-services; test ! -e kms-seal/key
+			for f in kms/static-seed identity/seed recorder/service.key content/search.key; do grep -q sotto-encrypted $f; done`)
+	}
+	checkClusterMaintenance(t, first, second)
+	for _, m := range nodes {
+		m.run("sotto setup seal-key unprotect")
 		m.await(services, first.run(services))
 	}
 

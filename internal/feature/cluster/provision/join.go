@@ -31,6 +31,8 @@ type JoinConfig struct {
 	Force     bool              // replace files that differ, and leave this node's own data unused
 	// JoinService installs the bundle of the KMS or of the identity service, unless it has joined.
 	JoinService func(l Layout, service, bundle string) error
+	// ProtectKeys, if not nil, is called once the node has become a member.
+	ProtectKeys func()
 }
 
 // Join installs an invitation, once the configuration is valid and the inviting node has accepted the
@@ -88,13 +90,17 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 		return err
 	}
 	setup := member.Setup{Config: l.Config, DataDir: l.DataDir}
-	return setup.WhileStopped(func() error {
+	err = setup.WhileStopped(func() error {
 		change, err := setup.Join(ctx, in.Token)
 		if err == nil {
 			fmt.Fprintf(n.Out, "Node %s joined cluster %s.\n%s\n", change.Node, change.Cluster, strings.Join(append(change.Notes, "Start it now."), "\n"))
 		}
 		return err
 	})
+	if err == nil && cfg.ProtectKeys != nil {
+		cfg.ProtectKeys()
+	}
+	return err
 }
 
 // removePublishedCertificates removes the public copies of the certificates that the node had before
