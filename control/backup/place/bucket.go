@@ -11,6 +11,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/net/s3client"
 )
 
@@ -44,6 +45,10 @@ func (b *Bucket) Put(ctx context.Context, name string, from *os.File) error {
 	// Object Lock requires a checksum, and Content-MD5 is the one that all stores understand.
 	options := minio.PutObjectOptions{ContentType: "application/octet-stream", NumThreads: 1, SendContentMd5: true}
 	if _, err := b.store.PutObject(ctx, b.name, b.key(name), from, info.Size(), options); err != nil {
+		// S3 has no quotas, so each compatible store has its own code.
+		if r := minio.ToErrorResponse(err); r.StatusCode == http.StatusInsufficientStorage || strings.Contains(r.Code, "QuotaExceeded") {
+			err = fmt.Errorf("%w: %w", destination.ErrFull, err)
+		}
 		return fmt.Errorf("place: put %s: %w", name, err)
 	}
 	return nil

@@ -11,6 +11,11 @@ const (
 	turnBurst = 10
 )
 
+// takeTurn reports whether Config.Follow asks for a backup that the rate limit allows.
+func (k *Keeper) takeTurn(now time.Time) bool {
+	return k.cfg.Follow != nil && isTurnDue(k.cfg.Follow(), k.status.Tried, now) && k.turns.take(now)
+}
+
 // isTurnDue reports whether a backup that begins now would be the first one dated later than after.
 func isTurnDue(after, tried, now time.Time) bool {
 	return !after.IsZero() && !tried.After(after) && now.Truncate(time.Second).After(after)

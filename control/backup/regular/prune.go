@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/retention"
 )
@@ -16,6 +17,31 @@ import (
 // minFullBackups is how many of an installation's newest full backups never expire, so that a long
 // outage or a wrong clock leaves more than the backup that was just made.
 const minFullBackups = 3
+
+// backUpReclaiming makes a backup. If space is lacking, it removes what has expired and tries again.
+func (k *Keeper) backUpReclaiming(ctx context.Context, now, retentionTime time.Time) (backup.Name, int64, error) {
+	name, size, err := k.backUp(ctx, now)
+	if destination.IsFull(err) {
+		k.runPruning(ctx, now, retentionTime)
+		name, size, err = k.backUp(ctx, now)
+	}
+	if destination.IsFull(err) && k.cfg.Supplement != nil {
+		_ = k.cfg.Supplement(ctx) // removes the copies that only the pruned backups needed
+		name, size, err = k.backUp(ctx, now)
+	}
+	return name, size, err
+}
+
+// runPruning does nothing after a failed test restore, because the older backups may be the only good ones.
+func (k *Keeper) runPruning(ctx context.Context, now, retentionTime time.Time) {
+	if doubt := k.status.Doubt; doubt != "" && !destination.ReportsFull(doubt) {
+		return
+	}
+	err := runStep(ctx, "pruning", 0, func(ctx context.Context) error { return k.prune(ctx, now, retentionTime) })
+	if ctx.Err() == nil {
+		k.tell("removal of old backups", err)
+	}
+}
 
 // prune removes this installation's expired backups, except its newest full ones and any full
 // backup that a remaining incremental one needs.
@@ -26,6 +52,15 @@ func (k *Keeper) prune(ctx context.Context, now, retentionTime time.Time) error 
 	}
 	cutoff := retentionTime.Truncate(time.Second).Add(-k.cfg.Keep)
 	needed := map[backup.Name]bool{{Of: k.cfg.Of, Made: k.known.Made}: true, k.findRetained(slices.Concat(incremental, full)): true}
+	if last, ok := backup.ParseName(k.status.File); ok {
+		needed[last] = true
+	} else if len(incremental) > 0 { // a restored installation has no status
+		needed[incremental[0]] = true
+	}
+	if k.cfg.Pin != nil {
+		pinned, _ := backup.ParseName(k.cfg.Pin())
+		needed[pinned] = true
+	}
 	for i, kept := 0, 0; i < len(full) && kept < minFullBackups; i++ {
 		if full[i].Made.After(now) {
 			continue // made with a wrong clock, so it is not among the newest

@@ -8,7 +8,8 @@
 //   - it removes only backups that carry this installation's ID, and logs each removal;
 //   - it keeps the three newest full backups of this installation, however old they are;
 //   - a wrong clock does not make backups expire (see package retention);
-//   - it removes nothing while the last test restore has failed.
+//   - it removes nothing while the last test restore has failed, unless that only lacked space;
+//   - after a failure for lack of space, it prunes and tries again, and keeps its last backup.
 //
 // Backups are encrypted to public keys whose private halves are kept elsewhere. For test restores
 // each is also encrypted to a local key, which is replaced with every full backup. That key's
@@ -17,6 +18,8 @@ package regular
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -83,6 +86,8 @@ type Config struct {
 	Follow func() time.Time
 	// Retain, if set, returns a time. The newest backup that is not later is exempt from pruning.
 	Retain func() time.Time
+	// Pin, if set, returns the name of a backup that is exempt from pruning, or "".
+	Pin func() string
 	// Generation identifies what an incremental backup must share with its full backup, such as the
 	// recipients. After a change, the next backup is full.
 	Generation string
@@ -102,6 +107,7 @@ type Keeper struct {
 	retained     int             // number of expired foreign backups last logged
 
 	clock *retention.Clock // nil before the first backup
+	turns tokenBucket
 }
 
 // memory is what is kept over a restart, with what opens the backups since the last full one.
@@ -113,6 +119,7 @@ type memory struct {
 
 	Installation string `json:"installation,omitempty"` // ID that the full backup carries
 	Generation   string `json:"generation,omitempty"`
+	Digest       string `json:"digest,omitempty"`
 	Secrets      string `json:"secrets,omitempty"` // see hashSecrets
 }
 
@@ -126,6 +133,7 @@ func Open(cfg Config) (*Keeper, error) {
 	}
 	cfg.Place = destination.WithDeadlines(cfg.Place, cfg.requestTimeout())
 	k := &Keeper{cfg: cfg, log: cfg.Log.With("to", cfg.Where), file: stateFile(cfg.Dir, cfg.Where, "full"), failed: map[string]bool{}, foreign: map[string]bool{}}
+	k.turns.burst = turnBurst
 	if err := k.loadInstallationID(); err != nil {
 		return nil, fmt.Errorf("backup: installation ID: %w", err)
 	}
@@ -137,7 +145,7 @@ func Open(cfg Config) (*Keeper, error) {
 		k.log.Warn("cannot read the state of the last full backup; the next backup will be a full one", "err", err)
 		k.known = memory{}
 	}
-	if k.known.Installation != k.installation || k.known.Generation != cfg.Generation {
+	if k.known.Installation != k.installation || k.known.Generation != cfg.Generation || k.known.Digest == "" {
 		k.known.Made = time.Time{} // After an upgrade or a restore, start with a full backup.
 	}
 	if k.status, err = Read(cfg.Dir, cfg.Where); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -159,14 +167,14 @@ func (k *Keeper) Run(ctx context.Context) error {
 	if k.cfg.Follow != nil {
 		follow, delay = time.Tick(followPollInterval), followStartDelay
 	}
-	requests, turns := newRequestWatcher(k.cfg.RequestFile), tokenBucket{burst: turnBurst}
+	requests := newRequestWatcher(k.cfg.RequestFile)
 	if tried := k.status.Tried; !tried.IsZero() && requests.modified.Truncate(time.Second).After(tried) {
 		requests.modified = time.Time{} // it was made while no Keeper ran
 	}
 	for due := time.After(delay); ; {
 		select {
 		case <-follow:
-			if now := time.Now(); isTurnDue(k.cfg.Follow(), k.status.Tried, now) && turns.take(now) {
+			if now := time.Now(); k.takeTurn(now) {
 				due = time.After(time.Until(k.runBackup(ctx, now)))
 			}
 		case <-due:
@@ -184,6 +192,9 @@ func (k *Keeper) Run(ctx context.Context) error {
 
 // Step does what is due at a time, and returns when something will be.
 func (k *Keeper) Step(ctx context.Context, now time.Time) (next time.Time) {
+	if k.takeTurn(now) {
+		return k.runBackup(ctx, now)
+	}
 	second := now.Truncate(time.Second)
 	if next := k.next(); k.status.Running.IsZero() && second.Before(next) && !second.Before(k.status.Tried) { // a clock that was set back is no reason to wait
 		return next
@@ -197,7 +208,7 @@ func (k *Keeper) runBackup(ctx context.Context, reading time.Time) time.Time {
 	retentionTime := k.advanceClock(reading)
 	s.Running = now
 	k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where))
-	name, size, err := k.backUp(ctx, now)
+	name, size, err := k.backUpReclaiming(ctx, now, retentionTime)
 	if ctx.Err() != nil {
 		return now // it is nobody's fault
 	}
@@ -257,12 +268,7 @@ func (k *Keeper) lookAfter(ctx context.Context, name backup.Name, retentionTime 
 		}
 		k.proved(name, err)
 	}
-	if k.status.Doubt == "" { // otherwise older ones may be all there is
-		err := runStep(ctx, "pruning", 0, func(ctx context.Context) error { return k.prune(ctx, name.Made, retentionTime) })
-		if ctx.Err() == nil {
-			k.tell("removal of old backups", err)
-		}
-	}
+	k.runPruning(ctx, name.Made, retentionTime)
 }
 
 // backUp makes a backup in the data folder and then sends it: a slow line holds up no database.
@@ -293,8 +299,9 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 		return name, 0, err
 	}
 	var m backup.Manifest
+	digest := sha256.New()
 	err = runStep(ctx, "the snapshot", k.known.Bytes, func(ctx context.Context) (err error) {
-		m, err = backup.Write(ctx, part, source, append([]age.Recipient{taggedRecipient{trial.recipient, k.installation}}, k.cfg.Keys...)...)
+		m, err = backup.Write(ctx, io.MultiWriter(part, digest), source, append([]age.Recipient{taggedRecipient{trial.recipient, k.installation}}, k.cfg.Keys...)...)
 		return err
 	})
 	if err != nil {
@@ -313,18 +320,22 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 	if err := k.cfg.Place.Put(ctx, name.String(), part); err != nil {
 		return name, 0, err
 	}
+	sum := hex.EncodeToString(digest.Sum(nil))
 	if source.Full == nil {
 		known.Full, known.Bytes, known.Installation = m.Remember(name.String()), size, k.installation
-		known.Generation = k.cfg.Generation
-		return name, size, k.remember(known)
+		known.Generation, known.Digest = k.cfg.Generation, sum
+		if err := k.remember(known); err != nil {
+			return name, 0, err
+		}
 	}
+	k.status.Digest, k.status.FullDigest, k.status.FullBytes = sum, known.Digest, known.Bytes
 	return name, size, nil
 }
 
 // room says whether so much more can be written beside the data.
 func (k *Keeper) room(more int64) error {
 	if free, ok := atomicfile.Free(k.cfg.Dir); ok && free < more+spared {
-		return fmt.Errorf("%s has %d MiB free but the backup needs %d MiB: free some disk space", k.cfg.Dir, free>>20, (more+spared)>>20)
+		return fmt.Errorf("%w: %s has %d MiB free but the backup needs %d MiB: free some disk space", destination.ErrFull, k.cfg.Dir, free>>20, (more+spared)>>20)
 	}
 	return nil
 }

@@ -29,6 +29,11 @@ type Status struct {
 	// was not signed.
 	SignedFile string `json:"signed_file,omitempty"`
 	Signer     string `json:"signer,omitempty"`
+	// Digest is the SHA-256 of the last upload, in hex. FullDigest and FullBytes describe the full backup
+	// that it needs, or itself if it is one.
+	Digest     string `json:"digest,omitempty"`
+	FullDigest string `json:"full_digest,omitempty"`
+	FullBytes  int64  `json:"full_bytes,omitempty"`
 }
 
 // Read returns how the backups in a place are, by the folder and the place of a Config. The folder may be another user's.

@@ -1,0 +1,22 @@
+package destination
+
+import (
+	"errors"
+	"strings"
+	"syscall"
+)
+
+var (
+	// ErrFull means that a destination, or the disk on which a backup is prepared, lacks space.
+	ErrFull = errors.New("not enough space")
+	// ErrNoMarker means that a destination is not known to be the right one, so nothing is written to it.
+	ErrNoMarker = errors.New("the destination lacks its marker")
+)
+
+// IsFull reports whether removing files may correct an error.
+func IsFull(err error) bool { return err != nil && ReportsFull(err.Error()) }
+
+// ReportsFull is IsFull for the text of an error, which is all that other processes and nodes get.
+func ReportsFull(text string) bool {
+	return strings.Contains(text, ErrFull.Error()) || strings.Contains(text, syscall.ENOSPC.Error()) || strings.Contains(text, syscall.EDQUOT.Error())
+}
