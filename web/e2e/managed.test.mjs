@@ -172,3 +172,15 @@ test('a new lock applies at a reload, and a blocked device is told why after its
   await device.see('main', '組織が管理するデバイスでのみ利用できる')
   await review(device, 'blocked')
 })
+
+test('the console marks a token that has ended with the access of its creator', { timeout }, async () => {
+  await runCtl(server, 'devices', 'policy', '--lock', '0', '--unmanaged', 'allow')
+  await runCtl(server, 'grants', 'revoke-all', administrator.email)
+  const fresh = new ConsolePage(await (await profile.browser().newContext({ locale: 'en-US' })).newPage())
+  await fresh.page.goto(`https://localhost:${new URL(server.admin).port}/console/`)
+  await fresh.enterPassword(administrator)
+  await fresh.see('.workspace')
+  await fresh.open('device-policy')
+  await fresh.see('table', 'Enrolls no more devices')
+  await fresh.review('enrollment-token-ended')
+})
