@@ -28,7 +28,7 @@ func TestBackupManual(t *testing.T) {
 	m.run("runuser -u sotto -- sh -c 'umask 077; mkdir -p " + recording + "; echo audio > " + recording + "/audio.ogg'")
 	m.run("echo '# edited while running' >> " + configFile)
 	t.Log(m.run(readBlock(t, "backup.md", "# to every destination")))
-	t.Log(m.run(readBlock(t, "backup.md", "sotto backup --directory")))
+	t.Log(m.run(readBlock(t, "reference/backups.md", "sotto backup --directory")))
 	m.run("cd /root; {\n" + readBlock(t, "backup.md", "sotto recovery-kit") + "} > new; mv new recovery-kit.txt")
 	const describeFiles = "set -- " + configFile + " /etc/default/sotto /var/lib/sotto-services/*/service.key " + recording +
 		"/*; sha256sum $*; stat -c '%U:%G %a' $*"

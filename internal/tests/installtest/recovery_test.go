@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/netns"
 )
 
-// TestRecoveryByHand runs the commands of docs/backup.md that restore without a kit and move to PostgreSQL.
+// TestRecoveryByHand runs the manual's commands that restore without a kit and move to PostgreSQL.
 func TestRecoveryByHand(t *testing.T) {
 	m, shared := installPackage(t)
 	backupKey := must.Get(age.GenerateX25519Identity())(t)
@@ -32,8 +32,8 @@ func TestRecoveryByHand(t *testing.T) {
 		connect().expectKey(key)
 		m.await("sotto ctl admin-tokens", "kept")
 	}
-	runStopped("rm /var/lib/sotto/core.db*\n" + strings.Replace(readBlock(t, "backup.md", "--force --at"), "2026-03-01T12:00:00Z", beforeLoss, 1))
-	runStopped("rm -r /var/lib/sotto /var/lib/sotto-services\n" + readBlock(t, "backup.md", "--seal-key /safe"))
+	runStopped("rm /var/lib/sotto/core.db*\n" + strings.Replace(readBlock(t, "reference/backups.md", "--force --at"), "2026-03-01T12:00:00Z", beforeLoss, 1))
+	runStopped("rm -r /var/lib/sotto /var/lib/sotto-services\n" + readBlock(t, "reference/backups.md", "--seal-key /safe"))
 
 	createBridge(t)
 	database := startManagedDatabase(t)
@@ -44,7 +44,7 @@ func TestRecoveryByHand(t *testing.T) {
 		m.run(fmt.Sprintf(`echo '*:*:*:*:secret' > /etc/sotto/pgpass
 			sed -i '/^\[%s\]/a database = "postgres://sotto_%[1]s@%s/sotto_%[1]s?sslmode=require&passfile=/etc/sotto/pgpass"' %[3]s`, section, bridgeAddress, configFile))
 	}
-	runStopped(readBlock(t, "backup.md", "sotto migrate"))
+	runStopped(readBlock(t, "storage.md", "sotto migrate"))
 	m.run("ls /var/lib/sotto/core.db.migrated /var/lib/sotto-services/{kms/kms,identity/identity}.db.migrated")
 }
 

@@ -86,10 +86,10 @@ func awaitBackups(t *testing.T, dir, to string) {
 	}
 }
 
-// followManual runs the restore command of docs/backup.md, with this machine's paths and more flags.
+// followManual runs the restore command of docs/reference/backups.md, with this machine's paths and more flags.
 func (m *lostMachine) followManual(t *testing.T, dir string, more ...string) (string, error) {
 	t.Helper()
-	manual, err := os.ReadFile("../../../docs/backup.md")
+	manual, err := os.ReadFile("../../../docs/reference/backups.md")
 	must.Succeed(t, err)
 	_, section, _ := strings.Cut(string(manual), "\n### Restoring without a kit\n")
 	command := regexp.MustCompile(`(?m)^ *sotto (restore .*)$`).FindStringSubmatch(strings.ReplaceAll(section, "\\\n", ""))
