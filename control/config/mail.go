@@ -12,7 +12,7 @@ import (
 // by the appliance, because the server carries password reset links.
 type Mail struct {
 	Server           string   `toml:"server" doc:"SMTP server as HOST:PORT, such as \"smtp.example.org:587\". Requires from and server.url. If it is empty, mail can be configured in the console."`
-	Security         string   `toml:"security" doc:"\"starttls\": require STARTTLS, usually on port 587 or 25. \"tls\": implicit TLS, usually on port 465. \"none\": no encryption, only for a server on loopback."`
+	Security         string   `toml:"security" doc:"\"starttls\": require STARTTLS, usually on port 587 or 25. \"tls\": implicit TLS, usually on port 465. \"none\": no encryption, only for a server on loopback, or for one at a private IP address, which then gets only alerts."`
 	Username         string   `toml:"username" doc:"User name for SMTP authentication. Empty disables authentication."`
 	PasswordFile     string   `toml:"password_file" doc:"File with the password of username. Only the identity service should be able to read it."`
 	RootsFile        string   `toml:"roots_file" doc:"CA certificates (PEM) of the SMTP server. Empty selects the system's."`
@@ -49,8 +49,8 @@ func (m Mail) validate(c Config, wrong func(key, format string, args ...any)) {
 		wrong("mail.server", "requires server.url, for the links in mail")
 	case m.Security == "none" && m.SelfServiceReset:
 		wrong("mail.self_service_reset", "requires mail.security starttls or tls, which authenticates the SMTP server")
-	case m.Security == "none" && (m.Username+m.AlertUsername != "" || host != "localhost" && !net.ParseIP(host).IsLoopback()):
-		wrong("mail.security", "none is only for a server on loopback, without authentication")
+	case m.Security == "none" && (m.Username+m.AlertUsername != "" || host != "localhost" && !net.ParseIP(host).IsLoopback() && !net.ParseIP(host).IsPrivate()):
+		wrong("mail.security", "none is only for a server on loopback or, for alerts alone, at a private IP address, and without authentication")
 	}
 	if !isMailAddress(m.From) {
 		wrong("mail.from", "%q: want an address such as sotto@example.org, without a name", m.From)

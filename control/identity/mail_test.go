@@ -289,3 +289,28 @@ func TestAlertsAreMailedOncePerCluster(t *testing.T) {
 		r.expectMessages(alerts.MaxPerHour - 1)
 	})
 }
+
+func TestMailNamesHostInEHLO(t *testing.T) {
+	eachWithMail(t, func(r mailRig) {
+		r.invite("bob@example.org")
+		must.Succeed(r, r.mailCode("bob@example.org"))
+		r.expectMessages(1)
+		if got := *r.sink.Hello.Load(); got != "EHLO meet.example.org" {
+			r.Error(got)
+		}
+	})
+}
+
+func TestMailRelayWithoutTLSGetsNoCodes(t *testing.T) {
+	eachWithMail(t, func(r mailRig) {
+		r.invite("bob@example.org")
+		r.sink.Refusal.Store(new("451 4.3.0 later"))
+		must.Succeed(r, r.mailCode("bob@example.org"))
+		must.WaitFor(r, "an attempt", func() bool { return r.sink.Hello.Load() != nil })
+		must.WaitFor(r, "the removal of the queued code", func() bool { // saving the settings makes it due
+			r.do(r.admin, http.MethodPut, "/v1/mail", formatMailSettings(`"address":"10.0.0.25:25","security":"none"`, false), nil)
+			return r.report("idle").Stats.Queued == 0
+		})
+		r.refused(r.mailCode("bob@example.org"), http.StatusConflict, "mail_off")
+	})
+}

@@ -90,6 +90,8 @@ type Sink struct {
 	Roots   string // PEM; empty without TLS
 	// Refusal, if set, is the reply to RCPT.
 	Refusal atomic.Pointer[string]
+	// Hello is the last EHLO command.
+	Hello atomic.Pointer[string]
 }
 
 // StartSink serves plain text until the test ends.
@@ -130,6 +132,7 @@ func (s *Sink) serveSession(conn *textproto.Conn) {
 		case err != nil:
 			return
 		case command == "EHLO":
+			s.Hello.Store(&line)
 			reply = "250-sink\r\n250 ENHANCEDSTATUSCODES"
 		case command == "RCPT" && refusal != nil:
 			reply = *refusal

@@ -31,6 +31,7 @@ type (
 		FromFile      bool          `json:"fromFile" doc:"The settings come from the configuration file or from flags, and cannot be changed here."`
 		FixedLinkURL  string        `json:"fixedLinkUrl,omitempty" doc:"The appliance's server.url."`
 		AlertsAllowed bool          `json:"alertsAllowed"`
+		AlertsOnly    bool          `json:"alertsOnly,omitempty" doc:"The server is reached over the network without TLS, so it gets no invitations or codes."`
 		Queued        int           `json:"queued"`
 		LastSent      time.Time     `json:"lastSent,omitzero"`
 		Failure       string        `json:"failure,omitempty" doc:"Why the last attempt failed."`
@@ -87,6 +88,7 @@ func (s *administration) readState(tx *store.Tx, c *core.Caller, named string) (
 	if out.Settings.Server.Password = ""; !out.AlertsAllowed {
 		out.Settings.AlertsTo = nil
 	}
+	out.AlertsOnly = out.Settings.Server.IsAlertsOnly()
 	status, err := readStatus(tx, organisation)
 	if out.LastSent, out.Failure = core.DecodeTime(status.lastSent), status.failure; err == nil {
 		err = tx.One(countQueued, []any{organisation}, &out.Queued)

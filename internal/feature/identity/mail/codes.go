@@ -108,6 +108,9 @@ func (s *codeMailer) queueLink(tx *store.Tx, code accounts.Code, template string
 	if err != nil {
 		return err
 	}
+	if settings.Server.IsAlertsOnly() {
+		return problem.Coded(http.StatusConflict, "mail_off", "a relay without TLS gets only alerts", "hand the code over yourself, or use STARTTLS or TLS")
+	}
 	sender, err := readSender(tx, code.Organisation, settings)
 	if err != nil {
 		return err

@@ -28,11 +28,12 @@ var (
 	// Codes and alerts precede meetings.
 	getNextDue = core.Domain.Query(`SELECT id, attempts, coalesce(account, code, 'alert'), message FROM id_smtp_queue
 		WHERE organisation = ? AND due <= ? AND leased_until <= ? ORDER BY account IS NOT NULL, created LIMIT 1`)
-	leaseMessage    = core.Domain.Query(`UPDATE id_smtp_queue SET leased_until = ? WHERE id = ?`)
-	postponeMessage = core.Domain.Query(`UPDATE id_smtp_queue SET due = ?, leased_until = 0, attempts = attempts + 1 WHERE id = ?`)
-	postponeQueue   = core.Domain.Query(`UPDATE id_smtp_queue SET due = ? WHERE organisation = ? AND due <= ?`)
-	dropMessage     = core.Domain.Query(`DELETE FROM id_smtp_queue WHERE id = ?`)
-	dropOldMessages = core.Domain.Query(`DELETE FROM id_smtp_queue WHERE organisation = ? AND created <= ?`)
+	leaseMessage     = core.Domain.Query(`UPDATE id_smtp_queue SET leased_until = ? WHERE id = ?`)
+	postponeMessage  = core.Domain.Query(`UPDATE id_smtp_queue SET due = ?, leased_until = 0, attempts = attempts + 1 WHERE id = ?`)
+	postponeQueue    = core.Domain.Query(`UPDATE id_smtp_queue SET due = ? WHERE organisation = ? AND due <= ?`)
+	dropMessage      = core.Domain.Query(`DELETE FROM id_smtp_queue WHERE id = ?`)
+	dropAllButAlerts = core.Domain.Query(`DELETE FROM id_smtp_queue WHERE organisation = ? AND coalesce(account, code) IS NOT NULL`)
+	dropOldMessages  = core.Domain.Query(`DELETE FROM id_smtp_queue WHERE organisation = ? AND created <= ?`)
 )
 
 // courier submits queued messages.
@@ -118,7 +119,10 @@ func (c *courier) deliverDue(ctx context.Context, organisation string) error {
 			c.queue.changed.Ring()
 			return nil
 		}
-		d, err = c.leaseNext(ctx, organisation)
+		previous := d.server
+		if d, err = c.leaseNext(ctx, organisation); d != nil && previous.IsAlertsOnly() && d.server != previous {
+			return nil // this session must not carry the message; it is sent when its lease ends
+		}
 	}
 	return err
 }
@@ -126,6 +130,7 @@ func (c *courier) deliverDue(ctx context.Context, organisation string) error {
 // leaseNext returns nil if no message is due.
 func (c *courier) leaseNext(ctx context.Context, organisation string) (*delivery, error) {
 	d := &delivery{organisation: organisation}
+	var dropped int64
 	err := c.core.Update(ctx, func(tx *store.Tx) error {
 		now := c.core.Now()
 		if err := tx.One(getNextDue, []any{organisation, store.Micros(now), store.Micros(now)}, &d.id, &d.attempts, &d.object, &d.wrapped); err != nil {
@@ -134,6 +139,11 @@ func (c *courier) leaseNext(ctx context.Context, organisation string) (*delivery
 		settings, err := c.queue.settings.read(tx, organisation)
 		if err != nil || settings == nil {
 			return cmp.Or(err, store.ErrNone)
+		}
+		if dropped = 0; settings.Server.IsAlertsOnly() { // messages may have been queued for another server
+			if dropped, err = tx.Exec(dropAllButAlerts, organisation); err != nil || dropped > 0 {
+				return err
+			}
 		}
 		d.server = settings.Server
 		if d.sender, err = readSender(tx, organisation, settings); err == nil {
@@ -145,6 +155,10 @@ func (c *courier) leaseNext(ctx context.Context, organisation string) (*delivery
 		return nil, nil
 	} else if err != nil {
 		return nil, err
+	}
+	if dropped > 0 {
+		c.queue.dropped.Add(dropped)
+		return c.leaseNext(ctx, organisation)
 	}
 	return d, nil
 }

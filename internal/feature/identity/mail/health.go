@@ -136,5 +136,5 @@ func (s *alertMailer) sendDigest(ctx context.Context, digest alerts.AlertDigest)
 	case !s.directLimit.Allow():
 		return s.queue.refuseExcess("alerts")
 	}
-	return s.queue.sendDirectly(ctx, settings.Server, message.Sender{Address: to.From, Name: s.core.Name}, digest.Compose(*to, s.core.Now())...)
+	return s.queue.sendDirectly(ctx, settings.Server, message.Sender{Address: to.From, Name: s.core.Name, ServerURL: settings.LinkURL}, digest.Compose(*to, s.core.Now())...)
 }

@@ -78,7 +78,7 @@ func (s *meetingMailer) queueChange(tx *store.Tx, m meeting) (err error) {
 	} else if err != nil {
 		return err
 	}
-	if m.settings, err = s.queue.settings.read(tx, m.organizer.Organisation); err != nil || m.settings == nil {
+	if m.settings, err = s.queue.settings.read(tx, m.organizer.Organisation); err != nil || m.settings == nil || m.settings.Server.IsAlertsOnly() {
 		return err
 	}
 	// The appliance repeats a request whose response was lost.

@@ -125,7 +125,7 @@ func (s *settingsStore) loadFiles(server message.SMTPServer) (_ message.SMTPServ
 
 func readSender(tx *store.Tx, organisation string, settings *mailSettings) (message.Sender, error) {
 	brand, err := branding.Read(tx, organisation)
-	return message.Sender{Address: settings.From, Name: cmp.Or(brand.Name, organisation), Logo: brand.Logo}, err
+	return message.Sender{Address: settings.From, Name: cmp.Or(brand.Name, organisation), Logo: brand.Logo, ServerURL: settings.LinkURL}, err
 }
 
 func wrapJSON(w secrets.Wrapper, purpose, row string, value any) string {

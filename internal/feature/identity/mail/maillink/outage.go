@@ -49,5 +49,5 @@ func (l *Link) sendOutageAlert(ctx context.Context, digest alerts.AlertDigest) e
 	}
 	ctx, cancel := context.WithTimeout(ctx, outageAlertTimeout)
 	defer cancel()
-	return message.Send(ctx, server, message.Sender{Address: route.From, Name: l.cfg.Settings.Identity.Domain}, digest.Compose(*route, time.Now())...)
+	return message.Send(ctx, server, message.Sender{Address: route.From, Name: l.cfg.Settings.Identity.Domain, ServerURL: l.cfg.Settings.Server.URL}, digest.Compose(*route, time.Now())...)
 }

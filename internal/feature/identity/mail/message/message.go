@@ -38,6 +38,7 @@ type Message struct {
 type Sender struct {
 	Address, Name string
 	Logo          []byte // PNG; may be empty
+	ServerURL     string // of the installation, whose host EHLO names
 }
 
 // IsAddress reports whether a text is one address without a name, quotes or comments.

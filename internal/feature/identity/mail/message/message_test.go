@@ -42,3 +42,13 @@ func TestCatalogsAgree(t *testing.T) {
 		t.Error("the catalogs differ in their keys or placeholders")
 	}
 }
+
+func TestClientName(t *testing.T) {
+	for url, want := range map[string]string{
+		"https://meet.example.org:8443": "meet.example.org", "https://192.0.2.1": "[192.0.2.1]", "https://[2001:db8::1]": "[IPv6:2001:db8::1]", "": "example.org",
+	} {
+		if got := (Sender{Address: "sotto@example.org", ServerURL: url}).formatClientName(); got != want {
+			t.Errorf("%q: EHLO %s, want %s", url, got, want)
+		}
+	}
+}

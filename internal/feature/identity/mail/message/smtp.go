@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,7 +23,7 @@ const smtpTimeout = 30 * time.Second
 // SMTPServer is a submission server.
 type SMTPServer struct {
 	Address  string `json:"address" maxLength:"260" doc:"HOST:PORT"`
-	Security string `json:"security" enum:"starttls,tls,none" doc:"Mandatory STARTTLS, implicit TLS, or no encryption (only on loopback)."`
+	Security string `json:"security" enum:"starttls,tls,none" doc:"Mandatory STARTTLS, implicit TLS, or no encryption (on loopback or, for alerts alone, at a private IP address)."`
 	Roots    string `json:"roots,omitempty" maxLength:"32768" doc:"CA certificates (PEM). Omitted: the system's."`
 	Username string `json:"username,omitempty" maxLength:"256"`
 	Password string `json:"password,omitempty" maxLength:"1024" doc:"Never returned. If it is omitted and the other members are unchanged, the stored one is kept."`
@@ -36,14 +37,37 @@ func (s SMTPServer) Validate() error {
 		return errors.New("server: want HOST:PORT, such as smtp.example.org:587")
 	case !slices.Contains([]string{"starttls", "tls", "none"}, s.Security):
 		return errors.New("security: want starttls, tls or none")
-	case s.Security == "none" && (s.Username != "" || host != "localhost" && !net.ParseIP(host).IsLoopback()):
-		return errors.New("security: none is only for a server on loopback, without authentication")
+	case s.Security == "none" && (s.Username != "" || host != "localhost" && !net.ParseIP(host).IsLoopback() && !s.IsAlertsOnly()):
+		return errors.New("security: none is only for a server on loopback or, for alerts alone, at a private IP address, and without authentication")
 	case s.Roots != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(s.Roots)):
 		return errors.New("roots: want CA certificates in PEM format")
 	case (s.Username == "") != (s.Password == ""):
 		return errors.New("password: a user name needs a password and the reverse; enter it again after changing the server, its CA or the user name")
 	}
 	return nil
+}
+
+// IsAlertsOnly reports whether mail would cross a private network in plain text. Such a server gets
+// no message with a code or the link of a meeting.
+func (s SMTPServer) IsAlertsOnly() bool {
+	host, _, _ := net.SplitHostPort(s.Address)
+	return s.Security == "none" && net.ParseIP(host).IsPrivate()
+}
+
+// formatClientName returns the argument of EHLO: a host name or an address literal (RFC 5321 §4.1.4).
+func (s Sender) formatClientName() string {
+	u, err := url.Parse(s.ServerURL)
+	if err != nil || u.Hostname() == "" {
+		return s.findDomain()
+	}
+	switch ip := net.ParseIP(u.Hostname()); {
+	case ip == nil:
+		return u.Hostname()
+	case ip.To4() != nil:
+		return "[" + ip.String() + "]"
+	default:
+		return "[IPv6:" + ip.String() + "]"
+	}
 }
 
 // Refusal is an error that concerns one message, so the connection can carry others. It names no
@@ -102,7 +126,7 @@ func Dial(ctx context.Context, server SMTPServer, from Sender) (_ *Conn, err err
 		return socket, err
 	}
 	c.client, err = gomail.NewClient(host, gomail.WithDialContextFunc(connect), gomail.WithTLSPolicy(policy), gomail.WithTLSConfig(trust),
-		gomail.WithTimeout(smtpTimeout), gomail.WithHELO(from.findDomain()))
+		gomail.WithTimeout(smtpTimeout), gomail.WithHELO(from.formatClientName()))
 	if err == nil {
 		c.session, err = c.client.DialToSMTPClientWithContext(ctx)
 	}
