@@ -62,7 +62,7 @@ func addJournal(ctx context.Context, err error) error {
 	if err == nil {
 		return nil
 	}
-	journal, _ := runTool(ctx, nil, "journalctl", "--no-pager", "--output=cat", "--lines=5", "--identifier=sotto", "--identifier=sotto-prepare")
+	journal, _ := runTool(ctx, nil, "journalctl", "--no-pager", "--output=cat", "--boot", "--lines=5", "--identifier=sotto", "--identifier=sotto-prepare")
 	return fmt.Errorf("%w\n%s", err, bytes.TrimSpace(journal))
 }
 
@@ -84,6 +84,6 @@ func ReadFailure(ctx context.Context) error {
 	if err != nil || string(bytes.TrimSpace(result)) == "success" {
 		return err
 	}
-	line, _ := runTool(ctx, nil, "journalctl", "--no-pager", "--output=cat", "--lines=1", "--identifier=sotto")
+	line, _ := runTool(ctx, nil, "journalctl", "--no-pager", "--output=cat", "--boot", "--lines=1", "--identifier=sotto")
 	return fmt.Errorf("sotto.service has failed (%s): %s", bytes.TrimSpace(result), bytes.TrimSpace(line))
 }
