@@ -41,7 +41,7 @@ func (c sipServe) Run(env environment) error {
 	return location(c.sipLocation).RunServer(env, func(opts daemon.Options) error {
 		gateway := sipserver.Config{
 			Dir: cmp.Or(c.Data, datadir.SIP(opts.DataDir)), Backups: backups.ScheduleOf(opts.Config.Backup), Version: version, Log: slog.Default(),
-			CPUProfile: c.CPUProfile,
+			CPUProfile: c.CPUProfile, PublicAddresses: opts.Config.Media.PublicAddresses,
 		}
 		if opts.Config.Log.Format != "json" {
 			gateway.Stdout = env.Out // for the banner

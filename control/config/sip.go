@@ -15,7 +15,7 @@ type SIP struct {
 	TLSListen     string   `toml:"tls_listen" console:"true" doc:"Listen address for SIP over TLS. Empty disables it."`
 	CertFile      string   `toml:"cert_file" file:"read" doc:"Certificate chain (PEM) for SIP over TLS. If empty, a child gateway uses the HTTPS certificate and a separate one a self-signed certificate."`
 	KeyFile       string   `toml:"key_file" file:"read" doc:"Private key (PEM) of cert_file."`
-	PublicAddress string   `toml:"public_address" console:"true" doc:"IP address to advertise in SIP and SDP when the gateway is behind NAT. Empty advertises the local address that faces each peer."`
+	PublicAddress string   `toml:"public_address" console:"true" doc:"IP address to advertise in SIP and SDP when the gateway is behind NAT. Empty follows media.public_addresses or, without those, advertises the local address that faces each peer."`
 	FirstPort     int      `toml:"first_port" console:"true" doc:"Lowest UDP port for RTP. If this and last_port are 0, the range is 20000 to 29999."`
 	LastPort      int      `toml:"last_port" console:"true" doc:"Highest UDP port for RTP. A call needs two ports."`
 	Domain        string   `toml:"domain" console:"true" doc:"Host name in the SIP addresses that meeting pages show, and the digest realm. Empty selects the host name of the server."`

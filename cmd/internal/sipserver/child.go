@@ -25,6 +25,7 @@ func RunChild(ctx context.Context, cfg Config) error {
 			return nil
 		}
 		p.settings, p.certificate, p.server = parent.Settings(), parent.GetCertificate, parent.Link()
+		p.PublicAddresses = parent.ListPublicAddresses()
 		return p.serve(ctx)
 	})
 }

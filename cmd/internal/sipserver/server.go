@@ -34,6 +34,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	db "github.com/sotto-edge/sotto/internal/store"
@@ -53,6 +54,8 @@ type Config struct {
 	Log     *slog.Logger // nil: as in service.Config
 	// CPUProfile is the file for CPU profiles, which SIGUSR2 starts and stops; empty: none.
 	CPUProfile string
+	// PublicAddresses is media.public_addresses, the default of sip.public_address.
+	PublicAddresses []string
 }
 
 // process holds the components of a running gateway.
@@ -172,6 +175,11 @@ func (p *process) serve(ctx context.Context) (err error) {
 		OnCDR:   func(c store.CDR) { p.reportEvent(link, phonelink.EventCallEnded, c.Room, c) },
 	})
 	cfg := p.describeGateway()
+	if p.settings.PublicAddress == "" {
+		public := hostaddr.TrackPublic(p.PublicAddresses, p.Log)
+		defer public.Close()
+		cfg.Network.ListHostAddresses = public.List
+	}
 	cfg.Store, cfg.Guard, cfg.Link = database, guard, link
 	g, err := gateway.New(cfg)
 	if err != nil {

@@ -9,6 +9,8 @@ import "github.com/sotto-edge/sotto/control/config"
 // certificate changes.
 type attachment struct {
 	Settings config.SIP // with ServerURL and ServerToken set
+	// PublicAddresses is media.public_addresses, the default of sip.public_address.
+	PublicAddresses []string
 	// ServerAddr is the local address of the HTTPS port, which ServerURL may not resolve to.
 	ServerAddr string
 	// ServerCertificate is the DER certificate that the HTTPS port presents for ServerURL.

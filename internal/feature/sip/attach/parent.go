@@ -25,6 +25,8 @@ type Config struct {
 	Settings   config.SIP      // with ServerURL and ServerToken set
 	ServerAddr string          // local address of the HTTPS port
 	HTTPS, SIP *tlscert.Source // the same unless sip.cert_file is set
+	// PublicAddresses is media.public_addresses, the default of sip.public_address.
+	PublicAddresses []string
 }
 
 // Parent is the appliance's end.
@@ -73,7 +75,7 @@ func (p *Parent) sendAttachments(ctx context.Context, conn net.Conn) (err error)
 			_, _ = io.Copy(io.Discard, conn)
 		}
 	})
-	next := attachment{Settings: p.cfg.Settings, ServerAddr: p.cfg.ServerAddr}
+	next := attachment{Settings: p.cfg.Settings, PublicAddresses: p.cfg.PublicAddresses, ServerAddr: p.cfg.ServerAddr}
 	var confirmed chan struct{}
 	for ctx.Err() == nil {
 		httpsChanged, sipChanged := p.cfg.HTTPS.Changed(), p.cfg.SIP.Changed()

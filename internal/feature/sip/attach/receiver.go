@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"reflect"
+	"slices"
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/control/config"
@@ -42,6 +43,9 @@ func (r *Receiver) Attached() <-chan struct{} { return r.first }
 
 // Settings returns the gateway's settings.
 func (r *Receiver) Settings() config.SIP { return r.latest.Load().Settings }
+
+// ListPublicAddresses returns the entries of media.public_addresses.
+func (r *Receiver) ListPublicAddresses() []string { return r.latest.Load().PublicAddresses }
 
 // GetCertificate returns the current certificate for SIP over TLS.
 func (r *Receiver) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
@@ -107,7 +111,7 @@ func (r *Receiver) receiveFrom(ctx context.Context, conn net.Conn) (err error) {
 		switch previous := r.latest.Swap(next); {
 		case previous == nil:
 			close(r.first)
-		case !reflect.DeepEqual(previous.Settings, next.Settings):
+		case !reflect.DeepEqual(previous.Settings, next.Settings) || !slices.Equal(previous.PublicAddresses, next.PublicAddresses):
 			r.expectRestart()
 			return errSettingsChanged
 		}

@@ -70,7 +70,7 @@ func (out *outgoing) newAddressFilter() (addressFilter, error) {
 	g := out.g
 	plain, secure := g.Addrs()
 	f := addressFilter{
-		networks: out.settings.Policy.SIPNetworks, own: []netip.Addr{g.cfg.Network.PublicAddress.Unmap()}, ownPorts: []uint16{plain.Port(), secure.Port()},
+		networks: out.settings.Policy.SIPNetworks, own: g.cfg.Network.listPublicAddresses(), ownPorts: []uint16{plain.Port(), secure.Port()},
 	}
 	interfaces, err := net.InterfaceAddrs()
 	for _, local := range interfaces {

@@ -54,6 +54,9 @@ type Network struct {
 	// PublicAddress, if valid, replaces the local address in Contact, Via and SDP. A globally
 	// routable one is not advertised to peers in private networks.
 	PublicAddress netip.Addr
+	// ListHostAddresses, if not nil, returns the machine's current public addresses. Without a
+	// PublicAddress, the first that suits a peer is advertised.
+	ListHostAddresses func() []netip.Addr
 	// ContactHost is the host of Contact and Via over TLS. The default is a name of the certificate,
 	// preferably Domain.
 	ContactHost, Domain string
@@ -67,9 +70,24 @@ type Network struct {
 
 // publicAddressFor returns the address to advertise to a peer, or the zero value for the local one.
 func (n Network) publicAddressFor(peer netip.Addr) netip.Addr {
-	public, peer := n.PublicAddress.Unmap(), peer.Unmap()
-	if public.Is4() != peer.Is4() || peer.IsLoopback() || peer.IsPrivate() && !public.IsPrivate() {
-		return netip.Addr{}
+	peer = peer.Unmap()
+	isPrivate := peer.IsPrivate() || !n.PublicAddress.IsValid() && sharedAddressSpace.Contains(peer)
+	for _, public := range n.listPublicAddresses() {
+		if public.Is4() == peer.Is4() && !peer.IsLoopback() && (!isPrivate || public.IsPrivate()) {
+			return public
+		}
 	}
-	return public
+	return netip.Addr{}
+}
+
+// sharedAddressSpace (RFC 6598 §7) is used by VPNs and carriers' own links, which bypass the NAT.
+var sharedAddressSpace = netip.MustParsePrefix("100.64.0.0/10")
+
+func (n Network) listPublicAddresses() []netip.Addr {
+	if n.PublicAddress.IsValid() {
+		return []netip.Addr{n.PublicAddress.Unmap()}
+	} else if n.ListHostAddresses != nil {
+		return n.ListHostAddresses()
+	}
+	return nil
 }

@@ -246,3 +246,23 @@ func TestClassifyDialError(t *testing.T) {
 		}
 	}
 }
+
+func TestPublicAddressFollowsHost(t *testing.T) {
+	parse := netip.MustParseAddr
+	current := []netip.Addr{parse("2001:db8::5"), parse("203.0.113.1")}
+	n := Network{ListHostAddresses: func() []netip.Addr { return current }}
+	expect := func(peer string, want netip.Addr) {
+		t.Helper()
+		if got := n.publicAddressFor(parse(peer)); got != want {
+			t.Errorf("toward %s: got %v, want %v", peer, got, want)
+		}
+	}
+	expect("2001:db8::1", current[0])
+	expect("198.51.100.1", current[1])
+	expect("10.0.0.1", netip.Addr{})
+	expect("100.64.0.1", netip.Addr{})
+	current = []netip.Addr{parse("203.0.113.2")}
+	expect("198.51.100.1", current[0])
+	n.PublicAddress = parse("203.0.113.3")
+	expect("198.51.100.1", n.PublicAddress)
+}
