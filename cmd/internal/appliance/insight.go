@@ -24,6 +24,10 @@ func (a *Appliance) addInsight(api *API) (err error) {
 	}
 	meetings := history.Open(cfg)
 	a.Add(meetings.Parts)
+	a.AddRetentionCounter("history.keep_days", meetings.CountBefore)
+	if api.Backups != nil {
+		a.AddRetentionCounter("backup.keep_days", newSetCounter(api.Backups, a.Settings.Backup.To))
+	}
 	c.Events.History, api.Sources.History = meetings, meetings
 	api.Sources.Insight = insight.New(insight.Config{
 		Node: node, DataDir: a.DataDir, RecordingDir: datadir.Recordings(a.DataDir, a.Settings.Recording.Directory), Logs: a.Options.recentLogs,

@@ -50,6 +50,7 @@ func (a *installation) openLibrary() (err error) {
 		cfg.DeleteTranscriptCopy = a.messaging.Calls.DeleteTranscriptCopy
 	}
 	a.library = library.New(cfg)
+	a.AddRetentionCounter("recording.keep_days", a.library.CountBefore)
 	if a.Routing != nil {
 		peers.parts = proxy.NewProcedure(a.Routing.Proxy, "recording-parts", a.library.ListOwnParts)
 		a.Routing.Links.Handle(library.PeerPrefix, a.library.PeerHandler())

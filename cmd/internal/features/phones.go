@@ -20,6 +20,7 @@ func (a *installation) openPhones() {
 		phones.Users = a.identity.Follower.Statuses()
 	}
 	a.phones = dialin.Open(phones)
+	a.AddRetentionCounter("sip.cdr_keep_days", a.phones.CountCDRs)
 	a.Add(a.phones.Parts)
 }
 
@@ -30,6 +31,7 @@ func attachSIPGateway(a *installation) (err error) {
 		return nil
 	}
 	cfg.Settings.ServerURL, cfg.Settings.ServerToken = a.HTTPS.URL, a.phones.Token
+	cfg.PublicAddresses = a.Settings.Media.PublicAddresses
 	if cfg.Settings.CertFile != "" {
 		files := tlscert.Files{Cert: cfg.Settings.CertFile, Key: cfg.Settings.KeyFile}
 		if cfg.SIP, err = tlscert.New(tlscert.Config{Files: files}, a.Log.With("for", "sip")); err != nil {

@@ -16,7 +16,7 @@ type Installation struct {
 	Program        string   `json:"program" required:"false" doc:"sotto, or sotto-edge, which has fewer features."`
 	Node           string   `json:"node"`
 	IdentityDomain string   `json:"identityDomain" doc:"Empty if there are no accounts."`
-	Features       []string `json:"features" nullable:"false" enum:"accounts,kms,messaging,turn,recording,cluster,backups,sip"`
+	Features       []string `json:"features" nullable:"false" enum:"accounts,kms,messaging,turn,recording,cluster,backups,sip,content,inbound,streaming,captions"`
 }
 
 // AdminSession describes the caller and the installation.

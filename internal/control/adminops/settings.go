@@ -11,6 +11,7 @@ import (
 type Settings interface {
 	ListSettings(context.Context) (SettingList, error)
 	ChangeSettings(context.Context, SettingsChange) (SettingsRevision, error)
+	PreviewSettings(context.Context, SettingsChange) (SettingsPreview, error)
 }
 
 // Setting is one configuration key on the node that answers.
@@ -57,7 +58,24 @@ type SettingsRevision struct {
 	Revision int64 `json:"revision"`
 }
 
+// Deletion describes the data that a shorter retention period deletes.
+type Deletion struct {
+	Key   string `json:"key"`
+	Days  int    `json:"days" doc:"The new period."`
+	Count int64  `json:"count" doc:"Items that are older, including those that a legal hold or the minimum of backups keeps; -1 if they cannot be counted now."`
+}
+
+// SettingsPreview is the response of preview-settings.
+type SettingsPreview struct {
+	Deletions []Deletion `json:"deletions" nullable:"false"`
+}
+
 func (h handlers) registerSettings() {
+	preview := describe(adminaccess.ConfigWrite, "preview-settings", http.MethodPost, "/settings/preview", "Count the data that a change of settings would delete")
+	register(h, h.Settings != nil, preview, func(ctx context.Context, in *body[SettingsChange]) (*body[SettingsPreview], error) {
+		result, err := h.Settings.PreviewSettings(ctx, in.Body)
+		return &body[SettingsPreview]{result}, err
+	})
 	list := describe(adminaccess.ConfigRead, "list-settings", http.MethodGet, "/settings", "List the keys that the console can set, and the progress of each node")
 	register(h, h.Settings != nil, list, func(ctx context.Context, _ *noInput) (*body[SettingList], error) {
 		settings, err := h.Settings.ListSettings(ctx)

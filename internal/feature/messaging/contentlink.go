@@ -59,3 +59,6 @@ func (m *Messaging) relayKMS(ctx context.Context, conn net.Conn) {
 		_ = link.Pump(ctx, link.Stream(conn), kms) // the process reports a lost connection
 	}
 }
+
+// UsesContentServices reports whether a content service runs or should run on some node.
+func (m *Messaging) UsesContentServices() bool { return m.content.IsInUse() }

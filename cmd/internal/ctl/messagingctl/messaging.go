@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/identityctl"
 	messagingadmin "github.com/sotto-edge/sotto/internal/feature/messaging/admin"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
@@ -38,6 +39,7 @@ type Commands struct {
 type (
 	messagingSettingsGet struct{}
 	messagingSettingsSet struct {
+		ctl.Confirmation
 		Section  string   `arg:"" help:"Section, such as retention."`
 		Settings []string `arg:"" name:"key=value" sep:"none" help:"Settings to change. A value is JSON, plain text, or a list separated by commas; KEY= empties a text or list."`
 	}
@@ -125,7 +127,28 @@ func (v messagingSettingsSet) Run(c *client) error {
 			return fmt.Errorf("ctl: %w", err)
 		}
 	}
+	if err := v.confirmRetention(c, section); err != nil {
+		return err
+	}
 	return callMessaging(c, http.MethodPut, "/settings/"+v.Section, section, func(w io.Writer, stored settingsSection) { printSection(w, v.Section, stored) })
+}
+
+func (v messagingSettingsSet) confirmRetention(c *client, section settingsSection) error {
+	if v.Section != retention.Settings.Name && v.Section != retention.LimitSettings.Name {
+		return nil
+	}
+	query := url.Values{}
+	for key, value := range section {
+		text, _ := json.Marshal(value) // it came from JSON
+		query.Set(key, string(text))
+	}
+	switch loss, err := fetchMessaging[retention.Loss](c, "/retention-preview?"+query.Encode()); {
+	case err != nil: // an earlier version cannot count
+		return v.ConfirmDeletion(c.Streams, "any messages that are older than the new period")
+	case loss.Messages > 0:
+		return v.ConfirmDeletion(c.Streams, fmt.Sprintf("up to %d messages and their files", loss.Messages))
+	}
+	return nil
 }
 
 // assign applies KEY=VALUE. The present value tells the type.

@@ -1,16 +1,19 @@
 package operationsctl
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
@@ -52,6 +55,7 @@ func printSettingsNodes(w io.Writer, list adminops.SettingList) {
 }
 
 type settingsApply struct {
+	ctl.Confirmation
 	Restart bool          `help:"Restart the nodes that cannot apply the change in place. A single node interrupts its meetings."`
 	Timeout time.Duration `default:"5m" help:"How long to wait for the nodes."`
 }
@@ -65,6 +69,9 @@ func (c settingsApply) changeSettings(client *ctl.Client, values map[string]any)
 	admin, err := client.ConnectAdmin()
 	if err == nil {
 		err = admin.Get(path, &before)
+	}
+	if err == nil {
+		err = c.confirmDeletions(client, admin, values)
 	}
 	if err == nil {
 		err = client.Request(admin, http.MethodPatch, path, adminops.SettingsChange{Values: values, Restart: c.Restart}, nil, func(io.Writer) {})
@@ -92,6 +99,33 @@ func (c settingsApply) changeSettings(client *ctl.Client, values map[string]any)
 		return nil
 	}
 	return errors.New("ctl: the settings are stored, but a node has not applied them yet; see `sotto ctl settings`")
+}
+
+var retainedItems = map[string]string{
+	"backup.keep_days": "backup sets", "history.keep_days": "past meetings", "recording.keep_days": "recordings", "sip.cdr_keep_days": "call records",
+}
+
+func (c settingsApply) confirmDeletions(client *ctl.Client, admin *apiclient.Client, values map[string]any) error {
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(values)), func(key string) bool { return retainedItems[key] != "" }) {
+		return nil
+	}
+	var preview adminops.SettingsPreview
+	response, err := admin.Do(http.MethodPost, "/admin/v1/settings/preview", adminops.SettingsChange{Values: values})
+	if err != nil || json.Unmarshal(response, &preview) != nil { // an earlier version cannot count
+		return c.ConfirmDeletion(client.Streams, "any data that is older than the new period")
+	}
+	var losses []string
+	for _, d := range preview.Deletions {
+		if items := fmt.Sprintf("%s older than %d days", cmp.Or(retainedItems[d.Key], d.Key), d.Days); d.Count < 0 {
+			losses = append(losses, "all "+items+", which cannot be counted now")
+		} else if d.Count > 0 {
+			losses = append(losses, fmt.Sprintf("up to %d %s", d.Count, items))
+		}
+	}
+	if len(losses) == 0 {
+		return nil
+	}
+	return c.ConfirmDeletion(client.Streams, strings.Join(losses, ", and "))
 }
 
 type settingsSet struct {

@@ -15,6 +15,19 @@ import (
 func RegisterRetention(a *API, sweeper *retention.Sweeper, eraser *retention.Eraser) {
 	RegisterSettings(a, retention.Settings)
 	RegisterSettings(a, retention.LimitSettings)
+	Register(a, adminaccess.MessagingRead, "preview-messaging-retention", http.MethodGet, "/retention-preview", "Count the messages that new retention settings would delete",
+		func(ctx context.Context, in *struct {
+			InOrganization
+			retention.Proposal
+		},
+		) (*Body[retention.Loss], error) {
+			domain, err := a.ResolveOrganization(in.InOrganization)
+			if err != nil {
+				return nil, err
+			}
+			loss, err := retention.PreviewRules(ctx, a.cfg.Database, domain, in.Proposal)
+			return &Body[retention.Loss]{loss}, err
+		})
 	Register(a, adminaccess.MessagingWrite, "expire-messages", http.MethodPost, "/expire", "Delete expired messages now instead of within the hour",
 		func(ctx context.Context, _ *struct{}) (*Body[retention.Sweep], error) {
 			result, err := sweeper.Sweep(ctx)

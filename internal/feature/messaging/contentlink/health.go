@@ -54,6 +54,7 @@ func (h *Hub) NewHealthCheck(readApprovals func(context.Context) (approvals.Summ
 			consented = listConsented(summary)
 		}
 		r := h.newRoute(true)
+		h.inUse.Store(len(consented) > 0 || len(r.processes) > 0)
 		if len(consented) == 0 && len(r.processes) == 0 && !r.missing {
 			return nil
 		}
@@ -128,3 +129,6 @@ func (r route) listTasks(ctx context.Context) (all []string, failure error) {
 	}
 	return all, failure
 }
+
+// IsInUse reports whether the last health check found a process, or consent to a service on any node.
+func (h *Hub) IsInUse() bool { return h.inUse.Load() }

@@ -73,6 +73,7 @@ type Hub struct {
 	hints    hints
 	auth     reversehttp.Authenticator
 	requests atomic.Int64
+	inUse    atomic.Bool
 	lifetime context.Context
 	stop     context.CancelFunc
 	serving  sync.WaitGroup

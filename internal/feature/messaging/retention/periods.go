@@ -59,11 +59,15 @@ func ReadRules(tx *store.Tx, domain string) (Rules, error) {
 		return Rules{}, err
 	}
 	limits, err := LimitSettings.Read(tx, domain)
+	return newRules(policy, limits), err
+}
+
+func newRules(policy Policy, limits SpaceLimits) Rules {
 	shortest, longest := cmp.Or(limits.MinDays, policy.Days, forever), cmp.Or(limits.MaxDays, policy.Days, maxDays)
 	if limits == (SpaceLimits{}) || shortest > longest {
-		return Rules{days: policy.Days}, err
+		return Rules{days: policy.Days}
 	}
-	return Rules{policy.Days, shortest, longest}, err
+	return Rules{policy.Days, shortest, longest}
 }
 
 // resolveDays returns the period that applies to a choice, which may predate the present limits.

@@ -120,3 +120,28 @@ func TestActingModeratorCannotChangeThePeriod(t *testing.T) {
 		f.expectRefusal(f.choosePeriod(bob, space, 1, true), wire.CodeForbidden)
 	})
 }
+
+func TestPreviewCountsShortenedSpaces(t *testing.T) {
+	each(t, func(f *fixture) {
+		standard, long := f.create(bob), f.create(bob)
+		f.check(f.setLimits(7, 90))
+		f.check(f.choosePeriod(alice, long, 90, false))
+		f.send(alice, long, "40 days", 40, 0)
+		for _, space := range []string{standard, long} {
+			f.send(alice, space, "10 days", 10, 0)
+			f.send(alice, space, "1 day", 1, 0)
+		}
+		for _, c := range [][4]int{{-1, -1, -1, 0}, {0, -1, -1, 0}, {7, -1, -1, 1}, {-1, 0, 0, 1}, {-1, -1, 8, 2}, {7, 0, 0, 3}} {
+			loss, err := retention.PreviewRules(f.Context(), f.db, "example.org", retention.Proposal{Days: c[0], MinDays: c[1], MaxDays: c[2]})
+			if err != nil || loss.Messages != int64(c[3]) {
+				f.Errorf("days, limits and messages %v: got %+v, %v", c, loss, err)
+			}
+		}
+		periods := retention.Periods{Database: f.db, Spaces: f.Spaces}
+		loss, err := periods.Preview(f.Context(), alice, long, 7)
+		f.check(err)
+		f.equal("messages", int64(2), loss.Messages)
+		_, err = periods.Preview(f.Context(), bob, long, 7)
+		f.expectRefusal(err, wire.CodeForbidden)
+	})
+}

@@ -16,6 +16,7 @@ const maxStoredSegments = 250_000
 
 var (
 	countSegments  = Domain.Query(`SELECT count(*) FROM history_segment`)
+	countMeetings  = Domain.Query(`SELECT count(*) FROM history_meeting WHERE seen < ?`)
 	findOldest     = Domain.Query(`SELECT id FROM history_meeting WHERE started < ? AND seen < ? ORDER BY started LIMIT 1`)
 	deleteSegments = Domain.Query(`DELETE FROM history_segment WHERE id IN (SELECT id FROM history_segment WHERE meeting = ? LIMIT 1000)`)
 	deleteMeeting  = Domain.Query(`DELETE FROM history_meeting WHERE id = ? AND NOT EXISTS (SELECT 1 FROM history_segment WHERE meeting = ?)`)
@@ -87,4 +88,10 @@ func (h *History) deleteOldest(ctx context.Context, before int64) (segments int6
 		return err
 	})
 	return segments, err
+}
+
+// CountBefore returns the number of meetings that ended before a time.
+func (h *History) CountBefore(ctx context.Context, before time.Time) (count int64, err error) {
+	err = h.cfg.Database.View(ctx, func(tx *store.Tx) error { return tx.One(countMeetings, []any{store.Micros(before)}, &count) })
+	return count, err
 }

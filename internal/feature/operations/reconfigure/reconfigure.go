@@ -73,7 +73,8 @@ type Manager struct {
 	cfg      Config
 	store    *storage
 	upgrader *upgrade.Upgrader
-	routing  *member.Routing // nil on a single node
+	counters map[string]Counter // by the key of a retention period
+	routing  *member.Routing    // nil on a single node
 
 	peerCheck  proxy.Procedure[settings.Values, verdict]
 	peerStatus proxy.Procedure[int64, adminops.NodeSettings]

@@ -109,3 +109,19 @@ func (l *Library) deleteExpired(ctx context.Context) error {
 	}
 	return err
 }
+
+// CountBefore returns the number of recordings that ended before a time. It includes those under a
+// legal hold, which the number must not reveal.
+func (l *Library) CountBefore(ctx context.Context, before time.Time) (count int64, err error) {
+	if l.cfg.Directory != "" {
+		if err := l.inventory.scan(ctx, true); err != nil {
+			return 0, err
+		}
+	}
+	err = l.view(ctx, func(tx *store.Tx) error {
+		parts, err := catalog.ListExpired(tx, before)
+		count = int64(len(parts))
+		return err
+	})
+	return count, err
+}

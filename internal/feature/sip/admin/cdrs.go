@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/csv"
 	"io"
@@ -31,6 +32,16 @@ type CDRQuery struct {
 	Number    string    `query:"number" maxLength:"128" doc:"Calling or called number."`
 }
 
+// CDRCount is the response of count-sip-cdrs.
+type CDRCount struct {
+	Count    int64  `json:"count"`
+	Database string `json:"database" doc:"Gateways that share a database have the same value."`
+}
+
+type cdrCountQuery struct {
+	Until time.Time `query:"until" doc:"Only calls that started before this time; by default now."`
+}
+
 type cdrPageQuery struct {
 	CDRQuery
 	Cursor string `query:"cursor" maxLength:"128"`
@@ -45,6 +56,10 @@ func (h handlers) buildFilter(q CDRQuery) store.CDRFilter {
 }
 
 func (h handlers) registerCDRs() {
+	register(h, adminaccess.CDRsRead, "count-sip-cdrs", http.MethodGet, "/cdrs/count", "Count call detail records", func(ctx context.Context, in *cdrCountQuery) (*body[CDRCount], error) {
+		count, err := h.Store.CountCDRs(ctx, cmp.Or(in.Until, time.Now()))
+		return &body[CDRCount]{CDRCount{count, h.Info.Database}}, err
+	})
 	register(h, adminaccess.CDRsRead, "list-sip-cdrs", http.MethodGet, "/cdrs", "List call detail records, newest first", func(ctx context.Context, in *cdrPageQuery) (*body[CDRPage], error) {
 		filter := h.buildFilter(in.CDRQuery)
 		filter.Cursor, filter.Limit = in.Cursor, in.Limit

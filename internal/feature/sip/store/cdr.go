@@ -19,6 +19,7 @@ const MaxPage = 1000
 var (
 	insertCDR = Domain.Query(`INSERT INTO sip_cdrs (id, started_at, direction, trunk, room, caller, callee, body)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING`)
+	countCDRs  = Domain.Query(`SELECT count(*) FROM sip_cdrs WHERE started_at < ?`)
 	deleteCDRs = Domain.Query(`DELETE FROM sip_cdrs WHERE id IN (SELECT id FROM sip_cdrs WHERE started_at < ? LIMIT 1000)`)
 )
 
@@ -111,6 +112,12 @@ func (s *Store) CDRs(ctx context.Context, f CDRFilter) (page []CDR, next string,
 	}
 	last := page[f.Limit-1]
 	return page[:f.Limit], fmt.Sprintf("%d.%s", db.Micros(last.StartedAt), last.ID), nil
+}
+
+// CountCDRs returns the number of calls that started before a time.
+func (s *Store) CountCDRs(ctx context.Context, before time.Time) (count int64, err error) {
+	err = s.db.View(ctx, func(tx *db.Tx) error { return tx.One(countCDRs, []any{db.Micros(before)}, &count) })
+	return count, err
 }
 
 // Prune deletes CDRs beyond their retention, expired blocks and old dial-out attempts.
