@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/sotto-edge/sotto/client/identity"
@@ -33,6 +34,13 @@ func createAdministrator(ctx context.Context, p *plan) (link string, err error) 
 	if organization.Claim == "" {
 		p.report("Administrator", "exists, with the address and password of the earlier run")
 		return "", nil
+	}
+	if own := getMailDomain(p.Email); !slices.Contains(organization.MailDomains, own) {
+		change := map[string]any{"name": organization.Name, "mailDomains": append(organization.MailDomains, own)}
+		if err := callSocket(ctx, socket, http.MethodPut, "/v1/organisations/"+domain, change, nil); err != nil {
+			return "", err
+		}
+		p.report("Addresses", "you can invite users with addresses in %s and %s", domain, own)
 	}
 	if p.password == "" {
 		p.report("Administrator", "%s, once you have opened the link below", p.Email)

@@ -5,19 +5,20 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/mail"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/term"
 )
 
 // Answers are the arguments of `sotto setup`. One that is unset is asked for, or gets its default.
 type Answers struct {
-	Email string `arg:"" help:"Email address of the administrator. Its domain becomes the organization's, which cannot be changed later."`
+	Email string `arg:"" help:"Email address of the administrator."`
 
+	Domain        string `help:"Domain of the organization, which cannot be changed later (default: that of the address)." placeholder:"DOMAIN"`
 	Host          string `help:"DNS name of this machine, with the port unless it is 443 (default: meet.DOMAIN)." placeholder:"NAME"`
 	BackupTo      string `help:"Directory or https://host/bucket/prefix for backups (default: /var/backups/sotto)." placeholder:"DEST"`
 	Search        *bool  `negatable:"" help:"Run message search, whose service can decrypt every message (default: no)."`
@@ -26,6 +27,7 @@ type Answers struct {
 
 	Name              string            `help:"Display name of the administrator (default: the first part of the address)." placeholder:"NAME"`
 	BackupCredentials string            `name:"backup-credentials-file" type:"existingfile" help:"File with the ID:SECRET of the bucket in --backup-to." placeholder:"FILE"`
+	BehindProxy       bool              `help:"Listen on loopback behind a web server on this machine, and print its configuration (default: ask if the HTTPS port is taken)."`
 	KernelForwarding  *bool             `negatable:"" help:"Forward media and TURN with eBPF, which saves CPU time and gives the appliance more privileges (default: no)."`
 	Data              string            `type:"path" help:"Data directory, for example on another disk (default: /var/lib/sotto)." placeholder:"DIR"`
 	Set               map[string]string `mapsep:"none" json:"-" help:"Key of the configuration file, such as media.public_addresses=203.0.113.10. Repeatable." placeholder:"KEY=VALUE"`
@@ -38,24 +40,23 @@ type Answers struct {
 func (a *Answers) inherit(earlier Answers) {
 	a.BackupTo, a.BackupCredentials = cmp.Or(a.BackupTo, earlier.BackupTo), cmp.Or(a.BackupCredentials, earlier.BackupCredentials)
 	a.Search, a.PublicConsole = cmp.Or(a.Search, earlier.Search), cmp.Or(a.PublicConsole, earlier.PublicConsole)
-	a.KernelForwarding = cmp.Or(a.KernelForwarding, earlier.KernelForwarding)
+	a.KernelForwarding, a.BehindProxy = cmp.Or(a.KernelForwarding, earlier.KernelForwarding), a.BehindProxy || earlier.BehindProxy
 	a.Name, a.NoDNSCheck = cmp.Or(a.Name, earlier.Name), a.NoDNSCheck || earlier.NoDNSCheck
 }
 
-// parseDomain returns the domain of an email address, in lower case.
-func parseDomain(email string) (string, error) {
-	if address, err := mail.ParseAddress(email); err != nil || address.Address != email {
-		return "", fmt.Errorf("%q is neither an email address nor a subcommand; run `sotto setup you@example.org`", email)
-	}
-	return strings.ToLower(email[strings.LastIndex(email, "@")+1:]), nil
-}
-
-// parseHost accepts NAME and NAME:PORT, also as an https URL.
+// parseHost accepts NAME and NAME:PORT, also as an https URL. It converts an international name.
 func parseHost(host string) (*url.URL, error) {
 	authority := strings.TrimSuffix(strings.TrimPrefix(strings.ToLower(host), "https://"), "/")
 	u, err := url.Parse("https://" + authority)
 	if err != nil || u.Host != authority || u.Hostname() == "" {
 		return nil, fmt.Errorf("%q is not a host name such as meet.example.org", host)
+	}
+	if name := u.Hostname(); utf8.RuneCountInString(name) != len(name) {
+		ascii, err := parseDomain(name)
+		if err != nil {
+			return nil, err
+		}
+		u.Host = ascii + strings.TrimPrefix(u.Host, name)
 	}
 	u.Host = strings.TrimSuffix(u.Host, ":443")
 	return u, nil

@@ -198,7 +198,12 @@ func (p *plan) checkPorts() (err error) {
 			err = errors.Join(err, fmt.Errorf("%s: %s\n  %s", line.Check, line.Found, line.Do))
 		}
 	}
-	if err == nil {
+	switch {
+	case p.isPublicPortTaken():
+		err = errors.Join(err, fmt.Errorf("another program uses TCP %s; %s", p.getPublicPort(), proxyHint))
+	case err == nil && p.BehindProxy:
+		p.report("Ports", "Sotto listens on %s; media bypasses the proxy, so open UDP %d in your firewall", p.appliance.Server.Listen, p.appliance.Media.Port)
+	case err == nil:
 		_, port, _ := net.SplitHostPort(p.appliance.Server.Listen) // it has been validated
 		p.report("Ports", "TCP %s and UDP %d are available; open them in your firewall", port, p.appliance.Media.Port)
 	}

@@ -24,8 +24,7 @@ const defaultBackupDir = "/var/backups/sotto"
 
 // makePlan completes the answers and checks them. It changes nothing on the machine.
 func makePlan(ctx context.Context, cfg Config) (_ *plan, err error) {
-	domain, err := parseDomain(cfg.Email)
-	if err != nil {
+	if err := cfg.normalizeNames(); err != nil {
 		return nil, err
 	}
 	p := &plan{Config: cfg, managed: systemd.Manages(cfg.ConfigFile)}
@@ -39,19 +38,30 @@ func makePlan(ctx context.Context, cfg Config) (_ *plan, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := p.locateData(file, domain); err != nil {
+	if earlier := p.state.Answers; p.Domain == "" && getMailDomain(earlier.Email) == getMailDomain(p.Email) {
+		p.Domain = earlier.Domain
+	}
+	if err := p.locateData(file, p.resolveDomain()); err != nil {
 		return nil, err
 	}
 	p.inherit(p.state.Answers)
-	if err := p.askQuestions(file, domain); err != nil {
+	ask := newPrompter(cfg)
+	if err := p.confirmDomain(ask, file); err != nil {
 		return nil, err
 	}
-	if err := p.editConfig(file, domain); err != nil {
+	if err := p.askQuestions(ask, file); err != nil {
+		return nil, err
+	}
+	if err := p.editConfig(file, p.Domain); err != nil {
 		return nil, err
 	}
 	if err := p.validateConfig(file); err != nil {
 		return nil, err
 	}
+	if err := p.offerProxy(ask, file); err != nil {
+		return nil, err
+	}
+	p.report("Domain", "%s, which cannot be changed later", p.appliance.Identity.Domain)
 	if err := errors.Join(p.checkPaths(), p.checkTLSFiles("sotto"), p.checkBuckets(ctx), p.checkDNS(ctx, file), p.checkPorts()); err != nil {
 		return nil, err
 	}
@@ -90,7 +100,7 @@ func (p *plan) locateData(file *configFile, domain string) error {
 		p.state.OfficerKey = ""
 		return nil
 	}
-	if earlier, _ := parseDomain(p.state.Answers.Email); earlier != domain || p.dataDir != p.state.DataDir {
+	if earlier := p.state.Answers.resolveDomain(); earlier != domain || p.dataDir != p.state.DataDir {
 		return fmt.Errorf("an unfinished setup has created %s in %s; continue with those, or %s", earlier, p.state.DataDir, describeReset(p.state.DataDir))
 	}
 	p.report("Setup", "continuing the unfinished run")
@@ -102,9 +112,8 @@ func describeReset(dataDir string) string {
 }
 
 // askQuestions skips what a flag or the configuration file answers.
-func (p *plan) askQuestions(file *configFile, domain string) (err error) {
-	ask := newPrompter(p.Config)
-	host, backups := "meet."+domain, defaultBackupDir
+func (p *plan) askQuestions(ask *prompter, file *configFile) (err error) {
+	host, backups := "meet."+p.Domain, defaultBackupDir
 	if os.Geteuid() != 0 {
 		host, backups = host+":8443", p.dataDir+"-backups"
 	}
@@ -150,7 +159,7 @@ func (p *plan) editConfig(file *configFile, domain string) error {
 	}
 	for _, key := range []string{"identity.domain", "kms.domain"} {
 		if set := file.getString(key); p.state.loaded == nil && set != "" && set != "localhost" && !strings.EqualFold(set, domain) {
-			return fmt.Errorf("%s sets %s to %s; use an address in that domain, or remove the key", p.ConfigFile, key, set)
+			return fmt.Errorf("%s sets %s to %s; pass that as --domain, or remove the key", p.ConfigFile, key, set)
 		}
 		file.setValue(key, domain)
 	}

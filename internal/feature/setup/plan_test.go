@@ -54,6 +54,11 @@ func TestPlanRefusals(t *testing.T) {
 		change         func(*Config)
 	}{
 		{"neither an email address nor a subcommand", "", func(c *Config) { c.Email = "databses" }},
+		{"belongs to a mail provider", "", func(c *Config) { c.Email = "me@GMail.com" }},
+		{"not a domain name", "", func(c *Config) { c.Domain = "https://example.org" }},
+		{"not a domain name", "", func(c *Config) { c.Domain = "example..org" }},
+		{"add --behind-proxy", "", func(c *Config) { c.Host = taken.Addr().String(); delete(c.Set, "server.listen") }},
+		{"needs a loopback address", "", func(c *Config) { c.BehindProxy, c.Set["server.listen"] = true, ":9" }},
 		{"not a host name", "", func(c *Config) { c.Host = "example.org/meet" }},
 		{"neither an absolute path", "", func(c *Config) { c.BackupTo = "backups" }},
 		{"--backup-credentials-file", "", func(c *Config) { c.BackupTo = "https://s3.example/b" }},
@@ -102,5 +107,37 @@ func TestDNSFindings(t *testing.T) {
 	}
 	if got := formatRecords("m.example", local); got != "  m.example. A <public address of this machine>\n  m.example. AAAA 2001:db8::5" {
 		t.Errorf("records:\n%s", got)
+	}
+}
+
+func TestDomains(t *testing.T) {
+	for _, c := range []struct{ email, flag, host, want string }{
+		{"admin@Müller.example", "", "", "xn--mller-kva.example"},
+		{"me@gmail.com", "straße.example", "meet.straße.example:9443", "xn--strae-oqa.example"},
+		{"me@gmail.com", "gmail.com", "", "gmail.com"},
+	} {
+		dir := t.TempDir()
+		cfg := newConfigIn(t, dir)
+		cfg.Email, cfg.Domain, cfg.Host = c.email, c.flag, c.host
+		p := must.Get(planIn(t, dir, cfg))(t)
+		if got := p.appliance; got.Identity.Domain != c.want || got.KMS.Domain != c.want || !strings.HasPrefix(got.Server.URL, "https://meet."+c.want) {
+			t.Errorf("%+v:\n%s", c, p.text)
+		}
+		must.Succeed(t, p.state.save())
+		cfg.Domain = ""
+		if resumed := must.Get(makePlan(t.Context(), cfg))(t); resumed.Domain != c.want {
+			t.Errorf("%+v: a repeated run takes %s", c, resumed.Domain)
+		}
+	}
+}
+
+// Other tests run the recipes of the manual with nginx and Caddy.
+func TestProxyRecipesMatchManual(t *testing.T) {
+	printed := formatProxyRecipes(must.Get(parseHost("meet.example.org"))(t), "127.0.0.1:8443")
+	for _, language := range []string{"nginx", "caddyfile"} {
+		_, rest, found := strings.Cut(string(must.Get(os.ReadFile("../../../docs/tls.md"))(t)), "```"+language+"\n")
+		if recipe, _, _ := strings.Cut(rest, "```"); !found || !strings.Contains(printed, recipe) {
+			t.Errorf("the %s recipe differs from docs/tls.md:\n%s", language, printed)
+		}
 	}
 }

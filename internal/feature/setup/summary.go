@@ -68,6 +68,9 @@ func (in installer) reportFindings(ctx context.Context) error {
 
 func (in installer) printNextSteps(signUpLink string) {
 	p, url := in.plan, in.plan.appliance.Server.URL
+	if public, err := parseHost(url); err == nil && p.BehindProxy {
+		fmt.Fprint(p.Stderr, formatProxyRecipes(public, p.appliance.Server.Listen))
+	}
 	fmt.Fprintln(p.Stderr, "\nSotto is set up.")
 	if !p.managed {
 		p.report("Start it", "sotto serve --config %s", p.ConfigFile)

@@ -47,7 +47,7 @@ func TestSetupAtTerminal(t *testing.T) {
 	}
 
 	// A backup directory on a read-only disk fails late.
-	answers := strings.Join([]string{"", "relative", "/mnt/disk", "y", "n", "password", password, password, ""}, `\r`)
+	answers := strings.Join([]string{"", "", "relative", "/mnt/disk", "y", "n", "password", password, password, ""}, `\r`)
 	m.run("mkdir /mnt/disk; mount -t tmpfs -o ro,mode=755 disk /mnt/disk")
 	m.expectFailure(fmt.Sprintf("printf '%s' | script -qec '%s' /dev/null", answers, setup), "make the first backup")
 	m.expectDenied("sotto", "cat "+configFile+".unfinished")

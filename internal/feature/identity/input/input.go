@@ -8,6 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"golang.org/x/net/idna"
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
@@ -29,6 +30,10 @@ var (
 func ParseEmail(text string) (email, domain string, err error) {
 	email = strings.ToLower(norm.NFC.String(strings.TrimSpace(text)))
 	at := strings.LastIndexByte(email, '@')
+	// This profile maps nothing, so that no other spelling becomes the address of an existing account.
+	if ascii, err := idna.Registration.ToASCII(email[at+1:]); err == nil && !IsDomain(email[at+1:]) {
+		email = email[:at+1] + ascii
+	}
 	if at < 1 || len(email) > 254 || !IsDomain(email[at+1:]) || !utf8.ValidString(email) {
 		return "", "", ErrEmail
 	}

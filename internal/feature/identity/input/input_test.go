@@ -23,3 +23,11 @@ func FuzzNames(f *testing.F) {
 		}
 	})
 }
+
+func TestInternationalDomains(t *testing.T) {
+	for typed, want := range map[string]string{"Ann@Müller.example": "ann@xn--mller-kva.example", "ann@ｅxample.org": "", "ann@exam\u00adple.org": ""} {
+		if got, _, err := ParseEmail(typed); got != want {
+			t.Errorf("%q is stored as %q: %v", typed, got, err)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package setup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
+)
+
+// proxyRecipes are those of docs/tls.md. The arguments are the authority, host and port of the public
+// URL, and Sotto's listen address.
+const proxyRecipes = `
+Sotto is not reachable until your web server passes requests to it.
+
+For nginx, get a certificate for %[2]s, save this as /etc/nginx/conf.d/sotto.conf, and reload:
+
+map $http_upgrade $sotto_connection {
+    default upgrade;
+    ""      close;
+}
+
+server {
+    listen %[3]s ssl;
+    server_name %[2]s;
+    ssl_certificate     /etc/letsencrypt/live/%[2]s/fullchain.pem;
+    ssl_certificate_key /etc/letsencrypt/live/%[2]s/privkey.pem;
+    ssl_protocols TLSv1.2 TLSv1.3;
+
+    location / {
+        proxy_pass https://%[4]s;
+        proxy_http_version 1.1;
+        proxy_set_header Host $http_host;
+        proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
+        proxy_set_header Upgrade $http_upgrade;
+        proxy_set_header Connection $sotto_connection;
+        proxy_read_timeout 1h;
+        proxy_buffering off;
+        proxy_request_buffering off;
+        client_max_body_size 0;   # Sotto applies its own limits
+    }
+}
+
+For Caddy, add this to /etc/caddy/Caddyfile, and reload:
+
+%[1]s {
+	reverse_proxy https://%[4]s {
+		header_up Host {hostport}
+		transport http {
+			tls_insecure_skip_verify
+		}
+	}
+}
+`
+
+const proxyHint = "if that is a web server, add --behind-proxy: Sotto then runs behind it, and setup prints the lines for nginx and Caddy (docs/tls.md#reverse-proxies)"
+
+func formatProxyRecipes(public *url.URL, listen string) string {
+	return fmt.Sprintf(proxyRecipes, public.Host, public.Hostname(), cmp.Or(public.Port(), "443"), listen)
+}
+
+func isPortTaken(addr string) bool {
+	return errors.Is(doctor.Here{}.ListenTCP(addr), syscall.EADDRINUSE)
+}
+
+func (p *plan) getPublicPort() string {
+	if u, err := url.Parse(p.appliance.Server.URL); err == nil && u.Port() != "" {
+		return u.Port()
+	}
+	return "443"
+}
+
+// isPublicPortTaken reports whether Sotto would listen on the port of its URL, and another program does.
+func (p *plan) isPublicPortTaken() bool {
+	_, running := dirlock.ReadInstance(p.dataDir)
+	listen := p.appliance.Server.Listen
+	return !running && strings.HasSuffix(listen, ":"+p.getPublicPort()) && isPortTaken(listen)
+}
+
+// offerProxy leaves the public port to a web server on this machine, if the operator wants that.
+func (p *plan) offerProxy(ask *prompter, file *configFile) error {
+	public := p.getPublicPort()
+	if !p.BehindProxy && p.isPublicPortTaken() {
+		ask.explain("Another program uses TCP port " + public + ". If it is a web server such as nginx or Caddy, it can pass requests to Sotto.")
+		p.BehindProxy = *ask.askYesNo("Run Sotto behind that web server?")
+	}
+	if !p.BehindProxy {
+		return ask.err
+	}
+	listen, _ := netip.ParseAddrPort(p.appliance.Server.Listen)
+	if !listen.Addr().IsLoopback() {
+		if p.Set["server.listen"] != "" {
+			return errors.New("--behind-proxy needs a loopback address in server.listen, such as 127.0.0.1:8443")
+		}
+		listen = p.findLoopbackAddress()
+		file.setValue("server.listen", listen.String())
+	}
+	file.addItem("server.trusted_proxies", listen.Addr().String())
+	if strconv.Itoa(p.appliance.Media.Port) == public && p.Set["media.port"] == "" { // the web server may want it for HTTP/3
+		file.setText("media.port", strconv.Itoa(int(listen.Port())))
+	}
+	return p.validateConfig(file)
+}
+
+func (p *plan) findLoopbackAddress() netip.AddrPort {
+	_, admin, _ := net.SplitHostPort(p.appliance.Server.AdminListen) // it has been validated
+	for port := 8443; ; port++ {
+		addr, text := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), uint16(port)), strconv.Itoa(port)
+		if text != admin && text != p.getPublicPort() && !isPortTaken(addr.String()) {
+			return addr
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package operationstest
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
+)
+
+// runAtTerminal types the answers, and returns what the terminal shows.
+func runAtTerminal(t *testing.T, wantCode int, answers []string, args ...string) string {
+	t.Helper()
+	sotto := lab.Command(t, args...)
+	cmd := exec.Command(suite.RequireTool(t, "script"), "-qec", "'"+strings.Join(sotto.Args, "' '")+"'", os.DevNull)
+	cmd.Env, cmd.Stdin = sotto.Env, strings.NewReader(strings.Join(answers, "\r")+"\r")
+	code, out, _ := lab.RunCommand(t, nil, cmd)
+	if code != wantCode {
+		t.Fatalf("exit code %d:\n%s", code, out)
+	}
+	return out
+}
+
+func TestSetupConfirmsDomainAndOffersProxy(t *testing.T) {
+	t.Parallel()
+	dir, webServer := lab.TempDir(t), must.Get(net.Listen("tcp", "127.0.0.1:0"))(t)
+	defer webServer.Close()
+	must.Succeed(t, os.Chmod(dir, 0o755))
+	out := runAtTerminal(t, 0, []string{"", "müller.example", "y"}, "setup", "ann@gmail.com", "--config", dir+"/sotto.toml", "--host", webServer.Addr().String(),
+		"--data", dir+"/data", "--backup-to", dir+"/backups", "--no-search", "--no-public-console", "--set", "server.admin_listen="+lab.ReserveAddress(t),
+		"--password-file", lab.WriteFile(t, "password", "lamp violin thursday gravel"))
+	for _, want := range []string{"gmail.com belongs to a mail provider", "xn--mller-kva.example, which cannot", "Administrator  ann@gmail.com", "proxy_pass https://127.0.0.1:84"} {
+		requireText(t, out, want)
+	}
+	requireText(t, string(must.Get(os.ReadFile(dir+"/sotto.toml"))(t)), "trusted_proxies")
+}
+
+func TestCtlAsksBeforeDeletion(t *testing.T) {
+	t.Parallel()
+	a := appliancelab.Start(t, lab.Config{})
+	shorten := []string{"ctl", "--config", a.ConfigFile, "settings", "set", "sip.cdr_keep_days=30"}
+	requireText(t, runAtTerminal(t, 1, []string{""}, shorten...), "call records older than 30 days")
+	requireText(t, readFromNode(t, a.Node, "/admin/v1/settings"), `"revision":0`)
+	requireText(t, runAtTerminal(t, 0, []string{"y"}, shorten...), ": applied")
+	a.ExpectCtl(t, 0, "This permanently deletes", "settings", "set", "sip.cdr_keep_days=20") // a script is not asked
+	if _, _, warning := a.RunCtl(t, "settings", "set", "sip.cdr_keep_days=0"); warning != "" {
+		t.Errorf("for an unlimited period: %s", warning)
+	}
+}
