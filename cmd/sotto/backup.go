@@ -38,6 +38,8 @@ type backupCommand struct {
 	Output         string `xor:"output" placeholder:"FILE" help:"Write only the appliance's part, without its services, to this file. It must not exist."`
 	PassphraseFile string `xor:"secret" type:"existingfile" placeholder:"FILE" help:"File whose first line is the passphrase (at least 12 characters)."`
 	KeyFile        string `xor:"secret" type:"existingfile" placeholder:"FILE" help:"File with age keys; public ones (age1…) are enough (default with --directory: backup.keys)."`
+
+	AcceptDestination string `xor:"output" placeholder:"DEST" help:"Use this destination although it lacks its marker, as after the replacement of its disk."`
 }
 
 // Validate checks the combination of flags.
@@ -70,6 +72,13 @@ func (c backupCommand) Run(env environment) error {
 	admin, err := (&ctlCommand{location: c.location}).ProvideClient(env).ConnectAdmin()
 	if _, running := dirlock.ReadInstance(node.Core.Dir); !running || err != nil {
 		return errors.Join(err, errors.New("backup: no running appliance was found; --directory DIR writes a set without one"))
+	}
+	if c.AcceptDestination != "" {
+		withdraw, err := node.AcceptDestination(c.AcceptDestination)
+		if err != nil {
+			return err
+		}
+		defer withdraw()
 	}
 	return backups.RequestSet(ctx, admin, env.Out)
 }

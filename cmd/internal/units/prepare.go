@@ -81,7 +81,7 @@ func Prepare(cfg Config) error {
 	if err := errors.Join(core.own(cfg.DataDir, core.gid, 0o700), core.own(datadir.Published(cfg.DataDir, "core"), core.gid, 0o755)); err != nil {
 		return err
 	}
-	cfg.grantBackupDirs("core", core)
+	cfg.grantBackupDirs(specs, core)
 	if err := errors.Join(os.MkdirAll(cfg.SpecDir, 0o755), os.Chmod(cfg.SpecDir, 0o755)); err != nil {
 		return err
 	}
@@ -128,9 +128,6 @@ func (cfg Config) prepareService(spec Spec, file string, core account) error {
 	if err := spec.GrantOutputs(a.uid, core.uid); err != nil {
 		cfg.Log.Warn("service cannot be given its output directory", "process", spec.Name, "err", err)
 	}
-	if spec.Backups {
-		cfg.grantBackupDirs(spec.Name, a)
-	}
 	text, err := json.Marshal(spec)
 	if err != nil {
 		return err
@@ -140,20 +137,6 @@ func (cfg Config) prepareService(spec Spec, file string, core account) error {
 		return err
 	}
 	return os.Rename(next, file)
-}
-
-// grantBackupDirs gives a process its subdirectory in each destination. A failure is only logged,
-// because meetings work without backups.
-func (cfg Config) grantBackupDirs(name string, a account) {
-	for _, destination := range backups.ScheduleOf(cfg.Appliance.Backup).ListDirectories() {
-		_, err := os.Stat(destination) // it is never created, because a share may be unmounted
-		if err == nil {
-			err = a.own(filepath.Join(destination, name), a.gid, 0o700)
-		}
-		if err != nil {
-			cfg.Log.Error("cannot create the backup directory of a service; create it for that user", "process", name, "user", a.uid, "err", err)
-		}
-	}
 }
 
 // separate moves the services' directories out of the data directory, once. An interrupted move

@@ -98,9 +98,8 @@ func TestKMSUnitTakesNoKeyFromTheAppliance(t *testing.T) {
 	must.Succeed(t, os.MkdirAll(statuses, 0o755), os.MkdirAll(datadir.Published(r.DataDir, "core"), 0o755),
 		regular.Write(statuses, "to", regular.Status{Signer: "honest"}))
 	for to, want := range map[string]string{"to": "honest", "added": ""} {
-		planted := turns{Parts: map[string]turn{formatTurnKey("identity", to): {Last: signedPart{Key: "planted"}}}}
-		must.Succeed(t, putJSON(locateTurns(r.DataDir), planted, 0o644))
-		if last, signs := r.readLastPart("identity", to); last.Key != want || !signs {
+		planted := order{To: to, Last: map[string]signedPart{"identity": {Key: "planted"}}}
+		if last, signs := r.readLastPart("identity", planted); last.Key != want || !signs {
 			t.Errorf("%s: key %q, signs %t", to, last.Key, signs)
 		}
 	}

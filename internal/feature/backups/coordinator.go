@@ -1,20 +1,22 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"io/fs"
 	"log/slog"
-	"maps"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -28,8 +30,12 @@ const (
 	partWait = 30 * time.Second
 	// setWait is how long a set with a silent service counts as running.
 	setWait = 5 * time.Minute
-	// grantWait is the time that root gets to prepare a destination that has just appeared.
-	grantWait = 3 * time.Second
+	// orderInterval is how often an order is repeated, for retries and for a service that has gained its lease.
+	orderInterval = 5 * time.Second
+	// markerInterval is how often the marker of a directory is checked.
+	markerInterval = 3 * time.Second
+	// repeatWait is how long a set that lacked space waits for its repetition, whose rate is limited.
+	repeatWait = 70 * time.Second
 	// maxListedSets bounds the history of all destinations together.
 	maxListedSets = 100
 )
@@ -43,7 +49,7 @@ type Node struct {
 	Version    string // of this program
 }
 
-// Coordinator makes the scheduled backups of one node form sets. The appliance's backup begins a set,
+// Coordinator writes the scheduled backups of one node as sets. The appliance's backup begins a set,
 // the services follow it, and the KMS follows them, so that it has every key that they refer to.
 //
 // The turns are a function of the processes' status files. Leases copy those to every node, so the
@@ -53,24 +59,24 @@ type Coordinator struct {
 	log          *slog.Logger
 	prepareUnits func(context.Context) error
 	started      time.Time
+	name         string // of the node; empty outside a cluster
+	coreKey      string
 
-	published   turns
-	history     []adminops.BackupSet   // newest first
-	directories map[string]fs.FileInfo // of each destination; nil: it is missing
+	mu          sync.Mutex
+	history     []adminops.BackupSet // newest first
 	configStamp string
 }
 
-// NewCoordinator publishes the first turns, and must be called before the services start. prepareUnits
-// makes root prepare the systemd units again.
+// NewCoordinator must be called before the services start. prepareUnits makes root prepare the systemd
+// units again.
 func NewCoordinator(node Node, prepareUnits func(context.Context) error, log *slog.Logger) *Coordinator {
-	c := &Coordinator{node: node, log: log, prepareUnits: prepareUnits, started: time.Now(), directories: map[string]fs.FileInfo{}}
+	c := &Coordinator{node: node, log: log, prepareUnits: prepareUnits, started: time.Now()}
 	scheduled := len(node.Config.Backup.To) > 0
 	err := markRecordingBackups(node.Core.Dir, scheduled && node.Config.Backup.Recordings)
 	if scheduled {
-		c.published.Node, c.history, c.configStamp = readNodeName(node.Core.Dir), node.ListSets(), stampConfiguration(node.ConfigFile)
-		c.published.CoreKey = formatPublicKey(readCoreKey(node.Core.Dir))
-		c.detectNewDirectory()
-		err = errors.Join(err, putJSON(locateTurns(node.Core.Dir), c.published, 0o644))
+		c.history, c.configStamp = node.ListSets(), stampConfiguration(node.ConfigFile)
+		c.name, c.coreKey = readNodeName(node.Core.Dir), formatPublicKey(readCoreKey(node.Core.Dir))
+		err = errors.Join(err, atomicfile.Put(locateNodeName(node.Core.Dir), []byte(c.name), 0o644))
 	}
 	if err != nil {
 		log.Error("cannot coordinate backups", "err", err)
@@ -88,107 +94,167 @@ func (c *Coordinator) Start(group *run.Group) error {
 	if n.Config.Backup.Recordings {
 		targets = append(targets, n.describeRecordings())
 	}
-	for _, target := range targets {
-		if err := schedule.startKeepers(group, target, locateTurns(n.Core.Dir), n.Version, c.log); err != nil {
-			return err
-		}
-	}
 	if !datadir.IsSeparated(n.Core.Dir) {
 		n.SealConfiguration(c.log)
 	}
-	group.Go("backup sets", c.run)
-	group.Go("backup directories", c.watchDirectories)
+	for _, to := range schedule.To {
+		d, err := schedule.openWriter(to, n.Core, c.name)
+		if err != nil {
+			return err
+		}
+		d.prepare = c.prepareServices
+		for _, target := range targets {
+			getOrder := func() order { return c.buildOrder(d, c.readParts(to), target.Name) }
+			if err := schedule.startKeeper(group, target, route{to: to, node: c.name, open: d.open, getOrder: getOrder}, n.Version, c.log); err != nil {
+				return err
+			}
+		}
+		group.Go("backup orders", func(ctx context.Context) error { return c.sendOrders(ctx, d) })
+		group.Go("backup sets", func(ctx context.Context) error { return c.watchSets(ctx, d) })
+		if !isBucket(to) {
+			group.Go("backup marker", func(ctx context.Context) error { return c.watchMarker(ctx, d) })
+		}
+	}
 	return nil
 }
 
-func (c *Coordinator) run(ctx context.Context) error {
-	for interval, failing := activeInterval, false; run.Sleep(ctx, interval); {
-		active, err := c.advanceSets(ctx, time.Now())
-		if err != nil && !failing {
-			c.log.Error("cannot coordinate backups", "err", err)
+func (c *Coordinator) buildOrder(d *writer, parts partStatuses, service string) order {
+	o := order{turn: parts.assignTurns(time.Now())[service], To: d.to, CoreKey: c.coreKey, Last: map[string]signedPart{}}
+	for _, p := range parts {
+		o.Last[p.service] = signedPart{p.SignedFile, p.Signer}
+	}
+	for _, p := range d.readCompleteSet().Parts {
+		if p.Service == service {
+			o.Pin = p.File
 		}
-		if interval, failing = idleInterval, err != nil; active {
+	}
+	return o
+}
+
+// sendOrders calls each service when its turn has come. One that is slow does not hold up the others.
+func (c *Coordinator) sendOrders(ctx context.Context, d *writer) error {
+	type delivery struct {
+		busy      sync.Mutex
+		after, at time.Time
+	}
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	deliveries := map[string]*delivery{}
+	for interval := activeInterval; run.Sleep(ctx, interval); {
+		parts, now := c.readParts(d.to), time.Now()
+		for service, t := range parts.assignTurns(now) {
+			last := cmp.Or(deliveries[service], &delivery{at: c.started.Add(time.Minute)}) // no overdue part precedes the first set
+			if deliveries[service] = last; service == supervisor.Core || service == supervisor.Recordings || !last.busy.TryLock() {
+				continue
+			}
+			calls.Go(func() {
+				defer last.busy.Unlock()
+				if !t.After.IsZero() && !t.After.Equal(last.after) && now.Truncate(time.Second).After(t.After) {
+					c.refreshConfiguration(ctx)
+				} else if t.After = last.after; now.Sub(last.at) < orderInterval {
+					return
+				}
+				if d.sendOrder(ctx, c.node.Core.Dir, service, c.buildOrder(d, parts, service)) == nil { // its health check reports a service that is down
+					last.after, last.at = t.After, now
+				}
+			})
+		}
+		if interval = idleInterval; now.Sub(parts.findStart()).Abs() < partWait {
 			interval = activeInterval
 		}
 	}
 	return nil
 }
 
-// advanceSets publishes the current turns, and reports whether a set has just begun.
-func (c *Coordinator) advanceSets(ctx context.Context, now time.Time) (active bool, err error) {
-	dir := c.node.Core.Dir
-	next, history := turns{Node: c.published.Node, CoreKey: c.published.CoreKey, Parts: map[string]turn{}}, slices.Clone(c.history)
-	for _, to := range c.node.Config.Backup.To {
-		parts := c.readParts(to)
-		for service, assigned := range parts.assignTurns(now) {
-			next.Parts[formatTurnKey(service, to)] = assigned
+// watchSets records each set. One that lacked space is repeated once, because by then every service has pruned.
+func (c *Coordinator) watchSets(ctx context.Context, d *writer) error {
+	var repeated struct{ set, at time.Time }
+	var last adminops.BackupSet
+	for failing := false; run.Sleep(ctx, idleInterval); {
+		var err error
+		set := c.readParts(d.to).describeSet(d.to, c.name != "", time.Now())
+		full := slices.ContainsFunc(set.Parts, func(p adminops.BackupPart) bool { return destination.ReportsFull(p.Error) })
+		if set.State == adminops.BackupIncomplete && full && set.CreatedAt.After(repeated.at.Add(repeatWait)) {
+			repeated.set, repeated.at = set.CreatedAt, pickLater(set.CreatedAt, time.Now())
+			err = supervisor.RequestBackups(c.node.Core.Dir)
 		}
-		set := parts.describeSet(to, next.Node != "", now)
-		active = active || set.State == adminops.BackupRunning && now.Sub(set.CreatedAt) < partWait
-		history = recordSet(history, set)
+		if full && set.CreatedAt.Equal(repeated.set) && time.Since(repeated.at) < repeatWait {
+			set.State = adminops.BackupRunning
+		}
+		if !failing && set.State == last.State && isSameSet(set, last) {
+			continue
+		}
+		if last = set; set.State == adminops.BackupComplete && !isSameSet(set, d.readCompleteSet()) {
+			if err := c.finishSet(ctx, d, set); ctx.Err() != nil {
+				return nil
+			} else if err != nil {
+				set.State, set.Parts = adminops.BackupIncomplete, slices.Clone(set.Parts)
+				set.Parts[0].State, set.Parts[0].Error = adminops.BackupIncomplete, err.Error()
+			}
+		}
+		if err = errors.Join(err, c.saveSet(set)); err != nil && !failing {
+			c.log.Error("cannot coordinate backups", "err", err)
+		}
+		failing = err != nil
 	}
-	if !maps.Equal(next.Parts, c.published.Parts) {
-		if stamp := stampConfiguration(c.node.ConfigFile); stamp != c.configStamp {
-			c.configStamp = stamp
-			c.prepareServices(ctx)
-		}
-		if err := putJSON(locateTurns(dir), next, 0o644); err != nil {
-			return false, err
-		}
-		c.published = next
-	}
-	if !slices.EqualFunc(history, c.history, isSameSet) {
-		if err := putJSON(locateHistory(dir), history, 0o600); err != nil {
-			return false, err
-		}
-		c.history = history
-	}
-	return active, nil
+	return nil
 }
 
-// watchDirectories backs up to a destination once it has been created or mounted. It has a goroutine
-// of its own, because a hung share blocks it.
-func (c *Coordinator) watchDirectories(ctx context.Context) error {
-	for run.Sleep(ctx, grantWait) {
-		found := make(chan bool, 1)
-		go func() { found <- c.detectNewDirectory() }()
-		select {
-		case <-ctx.Done():
-		case appeared := <-found:
-			if !appeared {
-				continue
-			}
+// finishSet makes a set whose parts are complete the one that is never pruned.
+func (c *Coordinator) finishSet(_ context.Context, d *writer, set adminops.BackupSet) error {
+	return putJSON(locateState(d.stateDir, d.to, "set.json"), set, 0o600)
+}
+
+// readCompleteSet returns the last complete set, or the zero value.
+func (d *writer) readCompleteSet() (set adminops.BackupSet) {
+	text, _ := os.ReadFile(locateState(d.stateDir, d.to, "set.json"))
+	_ = json.Unmarshal(text, &set)
+	return set
+}
+
+func (c *Coordinator) saveSet(set adminops.BackupSet) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.history = recordSet(c.history, set)
+	return putJSON(locateHistory(c.node.Core.Dir), c.history, 0o600)
+}
+
+// watchMarker begins a set when a directory loses its marker, which raises the fault, and when it is back.
+func (c *Coordinator) watchMarker(ctx context.Context, d *writer) error {
+	status, _ := regular.Read(d.stateDir, d.to) // zero until the first attempt
+	for usable := status.Why == ""; ctx.Err() == nil; run.Sleep(ctx, markerInterval) {
+		err := d.require(ctx)
+		if usable == (err == nil) || ctx.Err() != nil {
+			continue
+		}
+		if usable = err == nil; usable {
 			c.prepareServices(ctx)
-			run.Sleep(ctx, grantWait)
-			if err := supervisor.RequestBackups(c.node.Core.Dir); err != nil {
-				c.log.Error("cannot coordinate backups", "err", err)
-			}
+		} else if !errors.Is(err, destination.ErrNoMarker) {
+			continue
+		}
+		if err := supervisor.RequestBackups(c.node.Core.Dir); err != nil {
+			c.log.Error("cannot coordinate backups", "err", err)
 		}
 	}
 	return nil
 }
 
-func (c *Coordinator) detectNewDirectory() (found bool) {
-	for _, to := range ScheduleOf(c.node.Config.Backup).ListDirectories() {
-		info, err := os.Stat(to)
-		found = found || err == nil && !os.SameFile(info, c.directories[to])
-		c.directories[to] = info
+// refreshConfiguration has an edited configuration encrypted before the KMS's part carries it.
+func (c *Coordinator) refreshConfiguration(ctx context.Context) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if stamp := stampConfiguration(c.node.ConfigFile); stamp != c.configStamp {
+		c.configStamp = stamp
+		c.prepareServices(ctx)
 	}
-	return found
 }
 
-// prepareServices gives each service its directory in every destination, and encrypts the configuration.
+// prepareServices encrypts the configuration. With systemd units, root does that, and also gives the
+// appliance its directories in each destination.
 func (c *Coordinator) prepareServices(ctx context.Context) {
-	var err error
-	if dir := c.node.Core.Dir; datadir.IsSeparated(dir) {
-		err = c.prepareUnits(ctx)
-	} else {
-		for _, d := range c.node.Services.Enabled() {
-			err = errors.Join(err, ScheduleOf(c.node.Config.Backup).grantService(d, dir, c.log))
-		}
+	if !datadir.IsSeparated(c.node.Core.Dir) {
 		c.node.SealConfiguration(c.log)
-	}
-	if err != nil {
+	} else if err := c.prepareUnits(ctx); err != nil {
 		c.log.Error("cannot prepare the backups of the services; restart Sotto", "err", err)
 	}
 }

@@ -37,6 +37,7 @@ type sharedKeeper struct {
 	cfg      regular.Config
 	interval time.Duration
 	marker   lossmarker.Marker
+	follower *follower // as in route
 
 	db       *store.Store
 	self     string
@@ -135,7 +136,7 @@ func (k *sharedKeeper) startKeeper(ctx context.Context) error {
 	}
 	k.cfg.Log.Info("this node makes the scheduled backups", "to", k.cfg.Where)
 	k.keeper = run.NewGroup(ctx)
-	k.keeper.Go("backup to "+k.cfg.Where, keeper.Run)
+	k.keeper.Go("backup to "+k.cfg.Where, func(ctx context.Context) error { return runKeeper(ctx, keeper, k.follower) })
 	return nil
 }
 

@@ -7,10 +7,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -28,7 +27,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
-// credentialsVariable passes bucket credentials to child services, whose arguments are public.
+// credentialsVariable has the bucket credentials of a process that is given no others.
 const credentialsVariable = "SOTTO_BACKUP_CREDENTIALS"
 
 // Schedule configures scheduled backups.
@@ -75,95 +74,123 @@ func (s Schedule) hashKeys() string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// Start runs scheduled backups of a service in the group, one Keeper for each destination. Of the
-// nodes that share a PostgreSQL database, one at a time runs it.
+// Start runs the scheduled backups of a service in the group. A service of an appliance makes them when
+// the appliance calls, and a standalone service keeps its own schedule and writes them itself.
 func (s Schedule) Start(group *run.Group, target Target, version string, log *slog.Logger) error {
-	if len(s.To) == 0 {
-		return nil
+	if dataDir := os.Getenv(applianceVariable); dataDir != "" && len(s.To) > 0 {
+		return s.startFollowers(group, target, dataDir, version, log)
 	}
-	turnsFile := os.Getenv(turnsVariable)
-	target.signingKey = readSigningKey()
-	if len(target.nodeFiles) > 0 && readTurns(turnsFile).Node != "" {
-		if err := s.startKeepers(group, target.selectNodeFiles(), turnsFile, version, log); err != nil {
+	for _, to := range s.To {
+		d, err := s.openWriter(to, target, "")
+		if err == nil {
+			err = s.startKeeper(group, target, route{to: to, open: d.open, getOrder: func() order { return order{} }}, version, log)
+		}
+		if err != nil {
 			return err
 		}
 	}
-	return s.startKeepers(group, target, turnsFile, version, log)
+	return nil
 }
 
-func (s Schedule) startKeepers(group *run.Group, target Target, turnsFile, version string, log *slog.Logger) error {
-	credentials, err := s.readCredentials()
-	if err != nil {
-		return err
+func (s Schedule) startFollowers(group *run.Group, service Target, dataDir, version string, log *slog.Logger) error {
+	service.signingKey = readSigningKey()
+	node, registry, targets := readPublishedNodeName(dataDir), openSignerRegistry(service, log), []Target{service}
+	if len(service.nodeFiles) > 0 && node != "" {
+		targets = []Target{service.selectNodeFiles(), service}
 	}
+	var followers []*follower
+	for _, target := range targets {
+		for _, to := range s.To {
+			f := &follower{local: place.Folder{In: to, Name: target.locateBackups(node)}, calls: make(chan *call)}
+			followers = append(followers, f)
+			if registry != nil {
+				target.fillInventory = func(inv *inventory) (err error) {
+					inv.Trust, err = registry.buildTrustList(f.getOrder())
+					return err
+				}
+			}
+			r := route{to: to, node: node, open: func(string) (destination.Place, error) { return f, nil }, getOrder: f.getOrder, follower: f}
+			if err := s.startKeeper(group, target, r, version, log); err != nil {
+				return err
+			}
+		}
+	}
+	listener, err := listenForOrders(dataDir, service.Name)
+	if err == nil {
+		group.Go("backup orders", func(ctx context.Context) error { return serveOrders(ctx, listener, followers) })
+	}
+	return err
+}
+
+// route is how the backups of a process reach one destination.
+type route struct {
+	to, node string
+	open     func(dir string) (destination.Place, error)
+	getOrder func() order
+	follower *follower // nil in the process that writes
+}
+
+// startKeeper runs the backups of a target. Of the nodes that share a PostgreSQL database, one at a time does.
+func (s Schedule) startKeeper(group *run.Group, target Target, r route, version string, log *slog.Logger) error {
 	keys, err := s.parseKeys()
 	if err != nil {
 		return err
 	}
-	stateDir := cmp.Or(target.stateDir, datadir.BackupState(target.Dir))
-	if err := os.MkdirAll(stateDir, 0o700); err != nil {
+	stateDir, dir := cmp.Or(target.stateDir, datadir.BackupState(target.Dir)), target.locateBackups(r.node)
+	files, err := r.open(dir)
+	if err := errors.Join(err, os.MkdirAll(stateDir, 0o700)); err != nil {
 		return err
 	}
 	if target.hasDatabase() {
 		target.sealedFile = s.locateConfiguration(target.Dir)
 		s.removeOtherConfigurations(target.Dir)
 	}
-	dir, registry := target.locateBackups(readTurns(turnsFile).Node), openSignerRegistry(target, log)
-	tasks := make([]func(context.Context) error, len(s.To))
-	for i, to := range s.To {
-		destination, err := openDestination(to, dir, credentials)
-		if err != nil {
-			return err
-		}
-		if registry != nil {
-			target.fillInventory = func(inv *inventory) (err error) {
-				inv.Trust, err = registry.buildTrustList(to)
-				return err
-			}
-		}
-		cfg := regular.Config{
-			Of: target.Name, Source: target.source(version), Place: destination, Where: to, Keys: keys,
-			Dir: stateDir, Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log, Generation: dir + " " + s.hashKeys(),
-		}
-		followTurns(&cfg, target, turnsFile)
-		if !target.hasDatabase() {
-			cfg.Full = 0 // files are in every backup
-		}
-		if target.recordings != "" {
-			scheduleRecordings(&cfg, target, version)
-		}
-		if err := scheduleBlobs(&cfg, target, credentials, log); err != nil {
-			return err
-		}
-		keeper, err := regular.Open(cfg)
-		if err != nil {
-			return err
-		}
-		tasks[i] = keeper.Run
-		if store.Remote(target.Store.Database) {
-			tasks[i] = (&sharedKeeper{cfg: cfg, interval: renewInterval, marker: target.getLossMarker()}).run
-		}
+	cfg := regular.Config{
+		Of: target.Name, Source: target.source(version), Place: files, Where: r.to, Keys: keys,
+		Dir: stateDir, Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log, Generation: dir + " " + s.hashKeys(),
+		Retain: func() time.Time { return r.getOrder().Retain }, Pin: func() string { return r.getOrder().Pin },
 	}
-	for i, task := range tasks {
-		group.Go("backup to "+s.To[i], func(ctx context.Context) error {
-			if !target.awaitDatabase(ctx) {
-				return nil
-			}
-			return task(ctx)
-		})
+	if r.follower != nil || target.recordings != "" {
+		cfg.Follow = func() time.Time { return r.getOrder().After }
+	} else {
+		cfg.RequestFile = datadir.BackupRequest(target.Dir)
 	}
+	if !target.hasDatabase() {
+		cfg.Full = 0 // files are in every backup
+	}
+	if target.recordings != "" {
+		scheduleRecordings(&cfg, target, version)
+	}
+	if err := scheduleBlobCopies(&cfg, target, r.open, log); err != nil {
+		return err
+	}
+	keeper, err := regular.Open(cfg)
+	if err != nil {
+		return err
+	}
+	group.Go("backup to "+r.to, func(ctx context.Context) error {
+		switch {
+		case !target.awaitDatabase(ctx):
+			return nil
+		case store.Remote(target.Store.Database):
+			return (&sharedKeeper{cfg: cfg, interval: renewInterval, marker: target.getLossMarker(), follower: r.follower}).run(ctx)
+		}
+		return runKeeper(ctx, keeper, r.follower)
+	})
 	return nil
 }
 
-// followTurns makes a service's backups part of the appliance's sets.
-func followTurns(cfg *regular.Config, target Target, turnsFile string) {
-	key := formatTurnKey(target.Name, cfg.Where)
-	cfg.Retain = func() time.Time { return readTurns(turnsFile).Parts[key].Retain }
-	if turnsFile == "" || target.Name == supervisor.Core {
-		cfg.RequestFile = datadir.BackupRequest(target.Dir)
-	} else {
-		cfg.Follow = func() time.Time { return readTurns(turnsFile).Parts[key].After }
+func scheduleBlobCopies(cfg *regular.Config, target Target, open func(dir string) (destination.Place, error), log *slog.Logger) error {
+	if target.OpenBlobs == nil {
+		return nil
 	}
+	to, err := open(target.Name + "/" + mirrorName)
+	if err != nil {
+		return err
+	}
+	mirror, err := openMirror(target, to, cfg.Dir)
+	cfg.Supplement = func(ctx context.Context) error { return mirror.follow(ctx, cfg.Place, cfg.Every/2, log) }
+	return err
 }
 
 func scheduleRecordings(cfg *regular.Config, target Target, version string) {
@@ -198,36 +225,16 @@ func openDestination(to, service, credentials string) (regular.Place, error) {
 func isBucket(to string) bool { return strings.Contains(to, "://") }
 
 // ConfigureService adds the schedule to the arguments and environment of a service that has backups
-// and is about to start. The credentials file is not passed on, because the service may be unable to
-// read it.
+// and is about to start. It gets no credentials, because the appliance writes for it.
 func (s Schedule) ConfigureService(d *supervisor.Descriptor, dataDir string, log *slog.Logger) error {
 	if len(s.To) == 0 || d.Data == nil {
 		return nil
 	}
-	credentials, err := s.readCredentials()
-	if err != nil {
-		return err
-	}
-	d.Args, d.Env = append(d.Args, s.args()...), append(d.Env, turnsVariable+"="+locateTurns(dataDir))
-	if credentials != "" {
-		d.Env = append(d.Env, credentialsVariable+"="+credentials)
-	}
+	d.Args, d.Env = append(d.Args, s.args()...), append(d.Env, applianceVariable+"="+dataDir)
 	if err := configureSigning(d, dataDir); err != nil {
 		log.Error("cannot authenticate the backups of a service", "process", d.Name, "err", err)
 	}
-	return s.grantService(*d, dataDir, log)
-}
-
-// grantService creates the backup directories of a child process that has a user of its own.
-func (s Schedule) grantService(d supervisor.Descriptor, dataDir string, log *slog.Logger) error {
-	if os.Geteuid() != 0 || datadir.IsSeparated(dataDir) {
-		return nil
-	}
-	uid, err := d.User(dataDir)
-	if err == nil && uid != 0 { // root creates its own directories
-		grantDirectories(s.ListDirectories(), d.Name, uid, log)
-	}
-	return err
+	return nil
 }
 
 // ListDirectories returns the destinations that are not buckets.
@@ -241,21 +248,6 @@ func (s Schedule) args() (out []string) {
 		out = append(out, "--backup-to="+to)
 	}
 	return append(out, "--backup-every="+s.Every.String(), "--backup-full="+s.Full.String(), "--backup-keep="+s.Keep.String())
-}
-
-// grantDirectories gives a service its own subdirectory in each destination. A failure is only
-// logged, because the service works without backups.
-func grantDirectories(destinations []string, name string, uid int, log *slog.Logger) {
-	for _, to := range destinations {
-		dir := filepath.Join(to, name)
-		err := os.Mkdir(dir, 0o700)
-		if err == nil || errors.Is(err, fs.ErrExist) {
-			err = supervisor.HandOver(dir, uid)
-		}
-		if err != nil {
-			log.Error("cannot create the backup directory of a service", "process", name, "user", uid, "err", err)
-		}
-	}
 }
 
 // Expose registers the backup metrics of one process. Destinations are labelled by number, so that

@@ -57,9 +57,9 @@ func (parts partStatuses) assignTurns(now time.Time) map[string]turn {
 	if waiting && now.Sub(start) < partWait {
 		last = time.Time{}
 	}
-	assigned := map[string]turn{supervisor.Core: {Retain: retain, Last: signedPart{parts[0].SignedFile, parts[0].Signer}}}
+	assigned := map[string]turn{supervisor.Core: {Retain: retain}}
 	for _, p := range parts[1:] {
-		if assigned[p.service] = (turn{After: start, Retain: retain, Last: signedPart{p.SignedFile, p.Signer}}); p.service == kmsName {
+		if assigned[p.service] = (turn{After: start, Retain: retain}); p.service == kmsName {
 			assigned[p.service] = turn{After: last}
 		}
 	}

@@ -75,11 +75,11 @@ func TestSelectPart(t *testing.T) {
 	}
 }
 
-func TestTurnsCannotNameAnotherDirectory(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "turns")
+func TestNodeNameCannotNameAnotherDirectory(t *testing.T) {
+	dir := t.TempDir()
 	for name, want := range map[string]string{"n1": "n1", "x/../../kms": ""} {
-		must.Succeed(t, putJSON(file, turns{Node: name}, 0o600))
-		if got := readTurns(file).Node; got != want {
+		must.Succeed(t, os.WriteFile(locateNodeName(dir), []byte(name), 0o600))
+		if got := readPublishedNodeName(dir); got != want {
 			t.Errorf("node %q: got %q", name, got)
 		}
 	}

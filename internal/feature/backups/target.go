@@ -1,7 +1,7 @@
 // Package backups implements the backup and restore commands and starts scheduled backups, for the
-// appliance and its services. Each process backs itself up, so that none can read the data of another.
+// appliance and its services. Each process encrypts its own backups, so that none can read the data of another.
 //
-// A set is one backup of each process, the appliance's first and the KMS's last. A [Coordinator] orders
+// A set is one backup of each process, the appliance's first and the KMS's last. A [Coordinator] writes
 // the scheduled ones, and [Restore] finds a set by the times in their names.
 package backups
 

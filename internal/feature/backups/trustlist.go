@@ -76,7 +76,7 @@ func (r *signerRegistry) registerKeys() (signers []signer, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	node := readTurns(locateTurns(r.DataDir)).Node
+	node := readPublishedNodeName(r.DataDir)
 	err = db.Update(ctx, func(tx *store.Tx) error {
 		signers = nil
 		if _, err := sharedstate.Get(tx, signersRow, time.Time{}, &signers); err != nil {
@@ -95,14 +95,14 @@ func (r *signerRegistry) registerKeys() (signers []signer, _ error) {
 	return signers, errors.Join(err, db.Close())
 }
 
-func (r *signerRegistry) buildTrustList(to string) (*trustList, error) {
+func (r *signerRegistry) buildTrustList(o order) (*trustList, error) {
 	signers, err := r.registerKeys()
 	list := &trustList{Signers: signers, Signed: map[string]signedPart{}, Shared: store.Remote(r.store.Database)}
-	if key := readTurns(locateTurns(r.DataDir)).CoreKey; key != "" {
+	if key := o.CoreKey; key != "" {
 		list.Signers = append(list.Signers, signer{Keys: map[string]string{supervisor.Core: key}})
 	}
 	for _, service := range append(slices.Collect(maps.Keys(r.Keys)), supervisor.Core) {
-		if last, signs := r.readLastPart(service, to); signs {
+		if last, signs := r.readLastPart(service, o); signs {
 			list.Signed[service] = last
 		}
 	}
@@ -111,13 +111,13 @@ func (r *signerRegistry) buildTrustList(to string) (*trustList, error) {
 
 // readLastPart reads the status that a service's unit publishes, which the service's own database brings
 // from the node that holds its lease. A child process depends on its parent in any case.
-func (r *signerRegistry) readLastPart(service, to string) (last signedPart, signs bool) {
+func (r *signerRegistry) readLastPart(service string, o order) (last signedPart, signs bool) {
 	if service == supervisor.Core || !datadir.IsSeparated(r.DataDir) {
-		last = readTurns(locateTurns(r.DataDir)).Parts[formatTurnKey(service, to)].Last
+		last = o.Last[service]
 		return last, last.Key != ""
 	}
 	dir := datadir.BackupState(datadir.Published(r.DataDir, service))
-	status, _ := regular.Read(dir, to) // zero until the first backup
+	status, _ := regular.Read(dir, o.To) // zero until the first backup
 	if status.Signer != "" || !status.Made.IsZero() {
 		return signedPart{status.SignedFile, status.Signer}, status.Signer != ""
 	}

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
@@ -74,9 +76,17 @@ func isSealKeyBesideData(kms string) bool {
 	return err == nil && unix.Stat(kms, &data) == nil && key.Dev == data.Dev
 }
 
-// listBackupFindings reports each failed backup, and each service that has missed three in a row.
+// listBackupFindings reports each failed backup, and each service that has missed three in a row or
+// whose destination lacks its marker.
 func listBackupFindings(backups []adminops.BackupStatus, cfg config.Backup, now time.Time) (findings []health.Fault) {
 	for _, b := range backups {
+		if strings.Contains(b.Error, destination.ErrNoMarker.Error()) {
+			found, remedy, _ := strings.Cut(b.Error, "; ")
+			findings = append(findings, health.Fault{
+				Kind: health.BackupMissing, Subject: b.Service, Group: b.Destination, Found: b.Destination + ": " + found, Remedy: remedy,
+			})
+			continue
+		}
 		if failure := cmp.Or(b.Error, b.VerifyError); failure != "" {
 			group := b.Destination
 			if b.Error == "" { // a failed test restore concerns one service's data

@@ -71,8 +71,11 @@ func (in installer) install(ctx context.Context) error {
 
 func (in installer) writeConfig(context.Context) error {
 	p := in.plan
-	for _, dir := range append(p.listBackupDirs(), filepath.Dir(p.dataDir)) {
-		if err := systemd.CreatePublicDir(dir); err != nil {
+	if err := systemd.CreatePublicDir(filepath.Dir(p.dataDir)); err != nil {
+		return err
+	}
+	for _, dir := range p.listBackupDirs() {
+		if err := p.createBackupDir(dir); err != nil {
 			return err
 		}
 	}

@@ -25,9 +25,6 @@ import (
 func TestRegularBackups(t *testing.T) {
 	t.Parallel()
 	to, key := lab.TempDir(t), must.Get(age.GenerateX25519Identity())(t)
-	if err := os.Chmod(to, 0o711); err != nil { // for services with users of their own
-		t.Fatal(err)
-	}
 	r := appliancelab.Start(t, lab.Config{Services: true, TOML: fmt.Sprintf("[backup]\nkeys = [%q]\nto = [%q]\n", key.Recipient(), to)})
 	private := lab.WriteFile(t, "key", key.String()+"\n")
 	var known struct{ Trial string }
@@ -89,7 +86,7 @@ func TestRegularBackups(t *testing.T) {
 	}
 
 	must.Succeed(t, os.RemoveAll(filepath.Join(to, "core")))
-	if _, found, _ = lab.Run(t, "doctor", "-config", r.ConfigFile, "-data", r.DataDir); !strings.Contains(found, "the destination lacks core-") {
+	if _, found, _ = lab.Run(t, "doctor", "-config", r.ConfigFile, "-data", r.DataDir); !strings.Contains(found, "the destination lacks ") {
 		t.Errorf("doctor misses an emptied destination:\n%s", found)
 	}
 }

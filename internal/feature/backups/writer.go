@@ -1,0 +1,90 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/sotto-edge/sotto/control/backup/place"
+	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+)
+
+// writer is the access of an appliance, or of a standalone service, to one destination.
+type writer struct {
+	marker
+	credentials string
+	node        string
+	id          string   // names the temporary files; no backup has it, so a restored copy gets another
+	places      sync.Map // destination.Place by subdirectory, so that the operations in each take turns
+}
+
+func (s Schedule) openWriter(to string, owner Target, node string) (d *writer, err error) {
+	d = &writer{marker: marker{to: to, service: owner.Name, stateDir: datadir.BackupState(owner.Dir)}, node: node}
+	if d.credentials, err = s.readCredentials(); err != nil {
+		return nil, err
+	}
+	file := filepath.Join(d.stateDir, "writer-id")
+	stored, _ := os.ReadFile(file)
+	if d.id = string(stored); d.id == "" {
+		d.id = id.Secret()
+		_ = errors.Join(os.MkdirAll(d.stateDir, 0o700), atomicfile.Put(file, []byte(d.id), 0o600)) // a full disk must not stop the process
+	}
+	unchecked, err := d.openUnchecked(owner.Name, ".marker-")
+	d.place = destination.WithDeadlines(unchecked, destination.DefaultTimeout)
+	return d, err
+}
+
+func (d *writer) openUnchecked(dir, uploadPrefix string) (destination.Place, error) {
+	if isBucket(d.to) {
+		return openDestination(d.to, dir, d.credentials)
+	}
+	return directory{place.Folder{In: d.to, Name: dir}, uploadPrefix + d.id}, nil
+}
+
+// open returns a subdirectory, which can be changed only while the destination has its marker.
+func (d *writer) open(dir string) (destination.Place, error) {
+	opened, ok := d.places.Load(dir)
+	if !ok {
+		unchecked, err := d.openUnchecked(dir, ".upload-")
+		if err != nil {
+			return nil, err
+		}
+		opened, _ = d.places.LoadOrStore(dir, destination.WithDeadlines(markedPlace{unchecked, &d.marker}, destination.DefaultTimeout))
+	}
+	return opened.(destination.Place), nil
+}
+
+type markedPlace struct {
+	destination.Place
+	marker *marker
+}
+
+// Put implements destination.Place.
+func (p markedPlace) Put(ctx context.Context, name string, from *os.File) error {
+	if err := p.marker.require(ctx); err != nil {
+		return err
+	}
+	return p.Place.Put(ctx, name, from)
+}
+
+// Remove implements destination.Place.
+func (p markedPlace) Remove(ctx context.Context, name string) error {
+	if err := p.marker.require(ctx); err != nil {
+		return err
+	}
+	return p.Place.Remove(ctx, name)
+}
+
+// putStream uploads through a temporary file in the spool directory.
+func putStream(ctx context.Context, to destination.Place, spool, name string, content io.Reader) error {
+	return mirror{place: to, spool: spool}.upload(ctx, name, func(w io.Writer) error {
+		_, err := io.Copy(w, content)
+		return err
+	})
+}
