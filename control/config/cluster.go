@@ -21,6 +21,8 @@ type Cluster struct {
 
 	RequireZones  string `toml:"require_zones" doc:"Roles of a meeting that must be in other zones than its owner: \"standby\", or \"all\" for the standby and a witness node in a third zone. A meeting for which that is impossible runs without a hot standby, which cluster status reports. Empty only prefers other zones."`
 	StorageRegion string `toml:"storage_region" doc:"Region in which messaging.files_bucket and recording.bucket store their objects. An organization that is pinned to another region cannot upload files, and its recordings stay on the nodes."`
+
+	AutonomyHours int `toml:"autonomy_hours" doc:"Hours for which this node's region starts meetings and calls by itself while it is cut off from the database. The node keeps a copy of the rooms, signed-in devices and desk phones on its disk, and learns of no revocation meanwhile. 0 keeps no copy: only running meetings and emergency calls continue."`
 }
 
 func defaultCluster() Cluster {
@@ -58,6 +60,11 @@ func (c Cluster) validate(wrong func(key, format string, args ...any)) {
 	}
 	if c.RequireZones != "" && c.RequireZones != "standby" && c.RequireZones != "all" {
 		wrong("cluster.require_zones", "%q: want \"standby\", \"all\" or an empty value", c.RequireZones)
+	}
+	if c.AutonomyHours < 0 || c.AutonomyHours > 720 {
+		wrong("cluster.autonomy_hours", "%d: want 0 to 720", c.AutonomyHours)
+	} else if c.AutonomyHours > 0 && c.Region == "" {
+		wrong("cluster.autonomy_hours", "needs cluster.region, which names the site")
 	}
 	if c.MaxRTTMs < 10 || c.MaxRTTMs > 1000 {
 		wrong("cluster.max_rtt_ms", "%d: want 10 to 1000", c.MaxRTTMs)
