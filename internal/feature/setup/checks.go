@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"net/netip"
 	"os"
@@ -56,7 +57,7 @@ func (p *plan) checkPaths() (err error) {
 		refuse("%s is not empty, and Sotto would become the owner of its contents; choose a new directory with --data", p.dataDir)
 	}
 	for _, dir := range p.listBackupDirs() {
-		found, _ := os.ReadDir(filepath.Join(dir, "core"))
+		found, _ := fs.Glob(os.DirFS(dir), "core/*.age") // the pattern is valid
 		switch {
 		case len(found) > 0 && dir != p.state.Answers.BackupTo && (p.BackupTo != "" || p.state.loaded == nil):
 			refuse("%s %w", dir, errForeignBackups)
@@ -64,6 +65,8 @@ func (p *plan) checkPaths() (err error) {
 			refuse("%s is in the data directory; choose another --backup-to", dir)
 		case dir != defaultBackupDir && filepath.Dir(dir) != filepath.Dir(p.dataDir) && !exists(filepath.Dir(dir)):
 			refuse("%s does not exist; mount it, or choose another --backup-to", filepath.Dir(dir))
+		default:
+			err = errors.Join(err, p.checkBackupDir(dir))
 		}
 	}
 	for _, dir := range append(p.listBackupDirs(), p.dataDir) {

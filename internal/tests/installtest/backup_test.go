@@ -31,7 +31,7 @@ func TestBackupManual(t *testing.T) {
 	t.Log(m.run(readBlock(t, "reference/backups.md", "sotto backup --directory")))
 	m.run("cd /root; {\n" + readBlock(t, "backup.md", "sotto recovery-kit") + "} > new; mv new recovery-kit.txt")
 	const describeFiles = "set -- " + configFile + " /etc/default/sotto /var/lib/sotto-services/*/service.key " + recording +
-		"/*; sha256sum $*; stat -c '%U:%G %a' $*"
+		"/*; sha256sum ${*/service.key/public-keys.json}; stat -c '%U:%G %a' $*" // a restore encrypts the private keys
 	before := m.run(describeFiles)
 
 	restore := readBlock(t, "backup.md", "sotto restore --kit")
@@ -40,9 +40,7 @@ func TestBackupManual(t *testing.T) {
 			"cat /root/placeholder > " + configFile)
 		m.run("cd /root; " + readBlock(t, "backup.md", "sotto restore --verify"))
 		t.Log(m.run("cd /root; " + command))
-		if after := m.run(describeFiles); after != before {
-			t.Errorf("the files were\n%s\nand are\n%s", before, after)
-		}
+		m.await(describeFiles, before)
 		awaitAdmin(t, "/readyz", "kms: ready", "identity: ready", "sip: ")
 		m.run("systemctl is-enabled sotto; test ! -e /var/lib/sotto-services/kms-seal/key; sotto backup")
 	}

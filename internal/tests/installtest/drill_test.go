@@ -34,12 +34,13 @@ type drill struct {
 }
 
 // TestRecoveryDrill sets Sotto up, uses every feature, destroys the machine, restores it with the
-// recovery kit and uses every feature again (row C18).
+// recovery kit and uses every feature again (row C18). The backups are on a share that refuses chown.
 func TestRecoveryDrill(t *testing.T) {
 	suite.Require(t, suite.Drill)
 	requireRelease(t, "systemd-nspawn", "nsenter", "ffmpeg", "baresip", "turnutils_uclient")
 	d := &drill{shared: t.TempDir(), mailbox: smtptest.StartSink(t)}
 	d.ca = acmetest.Start(t, acmetest.Config{Address: netns.Address, TLSPort: 443, HTTPPort: 80})
+	mountShare(t, d.shared+"/backups", likeNFS)
 	d.installMachine(t)
 	d.runSetup(t)
 	d.enableFeatures(t)

@@ -23,6 +23,9 @@ const (
 	// distVariable names a directory that `make dist` has filled. If it is unset, TestMain builds one.
 	distVariable = "TEST_DIST"
 	checkout     = "../../.."
+
+	previousRelease = "bf7ea736"
+	previousBinary  = checkout + "/.tools/releases/" + previousRelease + "/sotto" // shared with the compatibility tests
 )
 
 func TestMain(m *testing.M) {
@@ -55,7 +58,20 @@ func buildAndRunInNamespace() error {
 			return err
 		}
 	}
+	if _, err := os.Stat(previousBinary); err != nil && suite.Selected(suite.Operations) {
+		if err := buildPreviousRelease(); err != nil {
+			fmt.Fprintln(os.Stderr, err) // only the test that needs it fails
+		}
+	}
 	_, err := netns.Enter()
+	return err
+}
+
+func buildPreviousRelease() error {
+	_, err := tryRun(exec.Command("sh", "-ec", `source=$(mktemp -d); trap 'rm -r "$source"' EXIT
+		git -C "$1" archive "$2" | tar x -C "$source"
+		CGO_ENABLED=0 go build -C "$source" -o sotto ./cmd/sotto
+		install -D "$source/sotto" "$3.$$"; mv "$3.$$" "$3"`, "-", checkout, previousRelease, previousBinary))
 	return err
 }
 
