@@ -43,11 +43,11 @@ func TestModelHolds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles and runs a model checker")
 	}
-	searches := []string{"GENERATIONS=1 RESTARTS=1", "GENERATIONS=1 RESTARTS=0 DATABASE RELAY"}
+	searches := []string{"GENERATIONS=1 RESTARTS=1 SITE", "GENERATIONS=1 RESTARTS=0 DATABASE RELAY"}
 	if suite.Selected(suite.Cluster) {
 		searches = append(searches,
 			"GENERATIONS=2 RESTARTS=2", "GENERATIONS=2 RESTARTS=0 DATABASE", "GENERATIONS=2 RESTARTS=0 RELAY",
-			"GENERATIONS=1 RESTARTS=1 DATABASE RELAY", synchronousOnly)
+			"GENERATIONS=1 RESTARTS=1 DATABASE RELAY", "GENERATIONS=2 RESTARTS=0 SITE", "GENERATIONS=1 RESTARTS=0 DATABASE RELAY SITE", synchronousOnly)
 	}
 	for _, macros := range searches {
 		t.Run(macros, func(t *testing.T) {
@@ -69,6 +69,7 @@ func TestModelNeedsEveryDatabaseRule(t *testing.T) {
 	for rule, macros := range map[string]string{
 		"STAMP": "GENERATIONS=1 DATABASE", "COMPARE_AND_SET": "GENERATIONS=1 DATABASE", "DATABASE_REGISTRATION": "GENERATIONS=1 DATABASE",
 		"CANCELED_COMMIT": synchronousOnly, "REPEATED_WRITE": synchronousOnly,
+		"OWNER_HANDSHAKE": "GENERATIONS=1 SITE", "STANDBY_HANDSHAKE": "GENERATIONS=1 SITE",
 		"SINGLE_WITNESS": "GENERATIONS=1 RELAY", "ANSWER_TERM": "GENERATIONS=2 RESTARTS=0 RELAY",
 	} {
 		t.Run(rule, func(t *testing.T) {

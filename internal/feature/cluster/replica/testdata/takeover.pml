@@ -17,6 +17,9 @@
  * With RELAY, the database carries an owner's request to another node. The request can be executed
  * any number of times, and its answer read at any later time.
  *
+ * With SITE, any node can conclude at any time that its site is cut off, and open the room again
+ * without a grant, beside any owner. It destroys its contexts, and its clients make new keys.
+ *
  * Each macro NO_... removes one rule of the protocol, and must make the check fail.
  */
 #define N 3
@@ -75,6 +78,11 @@ bool relayAgreed;
 #else
 #define answerApplies (me.generation == relayTerm)
 #endif
+#endif
+
+#ifdef SITE
+byte siteNode = NOBODY, siteNext;
+bool siteHasOldKeys;
 #endif
 
 /* History. */
@@ -343,6 +351,22 @@ end:
 #endif
 	:: d_step { relayAgreed && relayFrom == _pid && me.owns && me.armed && me.request == NONE && answerApplies ->
 		me.armed = false; me.limit = UNLIMITED }
+#endif
+
+#ifdef SITE
+	:: d_step { siteNode == NOBODY ->
+		siteNode = _pid;
+#ifdef NO_OWNER_HANDSHAKE
+		siteHasOldKeys = me.owns; siteNext = me.next;
+#endif
+#ifdef NO_STANDBY_HANDSHAKE
+		siteHasOldKeys = me.hot; siteNext = me.start;
+#endif
+		stop(_pid); endTerm(_pid) }
+	/* Indices under new keys cannot collide with the old ones. */
+	:: d_step { siteNode == _pid && siteHasOldKeys && sentPackets < PACKETS ->
+		assert((usedIndices & (1 << siteNext)) == 0);
+		usedIndices = usedIndices | (1 << siteNext); siteNext++; sentPackets++ }
 #endif
 
 	/* A restart. A request that is on its way can still be executed. */
