@@ -6,9 +6,12 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -26,7 +29,26 @@ type roomAccess struct {
 	knocks map[string]credential.Credential // by knock ID
 	timer  *time.Timer
 
-	revision int64 // of the grants when the links were last read; only the timer uses it
+	revision  int64       // of the grants when the links were last read; only the timer uses it
+	wasCutOff atomic.Bool // the meeting has admitted someone while its site was cut off
+}
+
+// cutOffPrefix starts the holders that a meeting admits while its site is cut off.
+const cutOffPrefix = "c_"
+
+// newHolder returns the holder of a new rejoin token. It needs no lock.
+func (a *roomAccess) newHolder() string {
+	if !a.room.svc.cfg.getRoomCopy().IsCutOff() {
+		return id.New("h_")
+	}
+	a.wasCutOff.Store(true)
+	return id.New(cutOffPrefix)
+}
+
+// isFromOtherSide reports whether a rejoin token is from a meeting that ran beside this one during a
+// cut. Its holder has never passed this meeting's lock and lobby.
+func (a *roomAccess) isFromOtherSide(p Pass) bool {
+	return strings.HasPrefix(p.Holder, cutOffPrefix) && !a.wasCutOff.Load()
 }
 
 func (a *roomAccess) load(ctx context.Context) error {

@@ -11,6 +11,7 @@ import (
 // The keys of roomAccess among the extensions of a checkpoint.
 const (
 	accessKey     = "access"
+	cutOffKey     = "cut-off"
 	credentialKey = "credential/" // followed by the ID of a participant, viewer or knock
 	subjectKey    = "subject/"    // likewise
 )
@@ -48,6 +49,9 @@ func (a *roomAccess) capture(extensions map[string]string) {
 		code(w)
 		extensions[key] = string(w.Bytes())
 	}
+	if a.wasCutOff.Load() {
+		extensions[cutOffKey] = "1"
+	}
 	if a.loaded {
 		write(accessKey, a.code)
 	}
@@ -71,6 +75,7 @@ func (a *roomAccess) restore(extensions map[string]string) {
 		}
 		return ok && r.End() == nil
 	}
+	a.wasCutOff.Store(extensions[cutOffKey] != "")
 	a.loaded = read(accessKey, a.code)
 	a.visitCredentials(func(id string, c *credential.Credential) {
 		read(credentialKey+id, c.Code)

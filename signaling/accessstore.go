@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -58,7 +59,9 @@ func (s *accessStore) load(ctx context.Context, room string) (a accessRecord, er
 	unsaved, isUnsaved := s.unsaved[room]
 	a.links = s.links[room]
 	s.mu.Unlock()
-	if db := s.findDatabase(); db != nil {
+	if c, ok := s.svc.cfg.getRoomCopy().Get(room); ok {
+		a = accessRecord{c.Links, meetingRecord{c.FirstEpoch, c.LastEpoch, meetingPhase(c.Phase), c.EndsAtMs}}
+	} else if db := s.findDatabase(); db != nil {
 		if err := db.View(ctx, func(tx *store.Tx) (err error) {
 			a, err = readAccess(tx, room)
 			return err
@@ -122,6 +125,13 @@ func (s *accessStore) flushMeeting(room string, m meetingRecord) {
 }
 
 func (s *accessStore) writeMeeting(ctx context.Context, room string, m meetingRecord) error {
+	if s.svc.cfg.getRoomCopy().Update(room, func(c *roomcopy.Record) {
+		if c.FirstEpoch <= m.firstEpoch {
+			c.FirstEpoch, c.LastEpoch, c.Phase, c.EndsAtMs = m.firstEpoch, m.lastEpoch, int64(m.phase), m.endsAtMs
+		}
+	}) {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	return s.execute(ctx, upsertMeeting, room, m.firstEpoch, m.lastEpoch, int64(m.phase), m.endsAtMs)
@@ -140,6 +150,12 @@ func (s *accessStore) execute(ctx context.Context, q store.Query, args ...any) e
 
 // advanceLinks starts a new generation of a room's links and returns it.
 func (s *accessStore) advanceLinks(ctx context.Context, room string) (links int64, err error) {
+	if s.svc.cfg.getRoomCopy().Update(room, func(c *roomcopy.Record) {
+		links = nextGeneration(c.Links)
+		c.Links = links
+	}) {
+		return links, nil
+	}
 	db := s.findDatabase()
 	if db == nil {
 		s.mu.Lock()

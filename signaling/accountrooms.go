@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -28,6 +29,9 @@ var (
 func (r *Rooms) readPersonal(ctx context.Context, account string) (room string, stored bool, err error) {
 	if room = r.ids.Personal(account); r.db == nil {
 		return room, false, nil
+	}
+	if copied := r.getCopy().Find(func(c roomcopy.Record) bool { return c.PersonalOf == account }); copied != "" {
+		return copied, true, nil
 	}
 	err = r.db.View(ctx, func(tx *store.Tx) error { return tx.One(selectPersonal, []any{account}, &room) })
 	if errors.Is(err, store.ErrNone) {

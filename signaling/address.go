@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -162,6 +163,17 @@ func (r *Rooms) Code(ctx context.Context, room string, until time.Time) (string,
 	}
 	var code string
 	var expires int64
+	if r.getCopy().Update(room, func(c *roomcopy.Record) {
+		if c.CodeExpires <= store.Micros(time.Now()) {
+			c.Code = id.NewCode()
+		}
+		if c.CodeExpires < store.Micros(until) { // with a reserve, so that not every request writes to the disk
+			c.CodeExpires = store.Micros(until.Add(time.Minute))
+		}
+		code, expires = c.Code, c.CodeExpires
+	}) {
+		return code, time.UnixMicro(expires), nil
+	}
 	err := r.db.Update(ctx, func(tx *store.Tx) error {
 		expires = store.Micros(until)
 		now, err := tx.RetentionTime(time.Now())
@@ -217,7 +229,12 @@ func (r *Rooms) Find(ctx context.Context, code string) (string, error) {
 		}
 		return "", none
 	}
-	var room string
+	room := r.getCopy().Find(func(c roomcopy.Record) bool { return c.Code == code && c.CodeExpires > store.Micros(time.Now()) })
+	if room != "" {
+		return room, nil
+	} else if r.getCopy().IsCutOff() { // the frontend counts only this answer as a guess
+		return "", none
+	}
 	err := r.db.View(ctx, func(tx *store.Tx) error { return tx.One(roomOf, []any{code, store.Micros(time.Now())}, &room) })
 	if errors.Is(err, store.ErrNone) {
 		return "", none

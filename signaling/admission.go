@@ -151,7 +151,7 @@ func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, text
 	a.owner.limitRole(p)
 	r.mu.Unlock()
 	p.admitted = p.admitted || p.Role != wire.RoleParticipant // only a host grants other roles
-	p.pass = Pass{Room: r.id, Role: p.Role, Holder: id.New("h_"), ID: id.New("v_")}
+	p.pass = Pass{Room: r.id, Role: p.Role, Holder: a.access.newHolder(), ID: id.New("v_")}
 	if text == "" {
 		return
 	}
@@ -168,7 +168,7 @@ func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, text
 	if p.telephone.is && !p.isIngest() { // a gateway keeps its first rejoin token through a reset
 		earlier.Links = a.access.links
 	}
-	if a.policy.bars(old) || a.access.findEnd(earlier) != "" || !a.owner.acceptsRejoin(p, old, earlier) {
+	if a.policy.bars(old) || a.access.isFromOtherSide(old) || a.access.findEnd(earlier) != "" || !a.owner.acceptsRejoin(p, old, earlier) {
 		return
 	}
 	// A participant who stayed through a reset of the links may have only the earlier join token.

@@ -10,6 +10,9 @@ import (
 
 // createMarked returns an unused room ID that is valid only while its origin is stored.
 func (r *Rooms) createMarked(ctx context.Context) (string, error) {
+	if room, ok := r.getCopy().Create(r.ids.NewMarked); ok {
+		return room, nil
+	}
 	if err := r.checkCreation(); err != nil {
 		return "", err
 	}

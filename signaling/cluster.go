@@ -81,10 +81,11 @@ func (t *transfers) blocksCreation(room string, since time.Time) bool {
 	return t.closed || t.standbys[room] != nil || t.frozen[room] != nil || t.abandoned[room].After(since)
 }
 
-// isMoving reports whether an unknown session of the room may still exist on another node.
-func (t *transfers) isMoving(room string) bool {
+// isMoving reports whether an unknown session of the room may still exist on another node. At a
+// site that is cut off, the meeting has then been given up for good.
+func (t *transfers) isMoving(room string, cutOff bool) bool {
 	standby := t.standbys[room]
-	return t.closed || standby != nil && standby.complete || t.frozen[room] != nil || time.Since(t.abandoned[room]) < departureMemory
+	return t.closed || t.frozen[room] != nil || !cutOff && (standby != nil && standby.complete || time.Since(t.abandoned[room]) < departureMemory)
 }
 
 func currentCluster(s *Service) Cluster {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -97,6 +98,9 @@ var (
 
 // EncryptionPolicy implements EncryptionPolicies.
 func (r *Rooms) EncryptionPolicy(ctx context.Context, room string) (EncryptionPolicy, error) {
+	if c, ok := r.getCopy().Get(room); ok {
+		return getRecordPolicy(c), nil
+	}
 	if r.db == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -118,6 +122,13 @@ func (r *Rooms) SetEncryptionPolicy(ctx context.Context, room string, p Encrypti
 
 // storeEncryptionPolicy keeps a room's existing policy unless replace is set.
 func (r *Rooms) storeEncryptionPolicy(ctx context.Context, room string, p EncryptionPolicy, replace bool) error {
+	if r.getCopy().Update(room, func(c *roomcopy.Record) {
+		if replace || c.Encryption == "" {
+			c.Encryption, c.ZeroTrust = string(p.Level), p.ZeroTrust
+		}
+	}) {
+		return nil
+	}
 	if r.db == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()

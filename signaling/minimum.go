@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -179,6 +180,11 @@ var raiseEncryption = Domain.Query(`INSERT INTO room_encryption (room, policy, z
 
 // requireEncryption stores the policy required, unless the room has a stronger one.
 func (r *Rooms) requireEncryption(ctx context.Context, room string, zeroTrust bool) error {
+	if r.getCopy().Update(room, func(c *roomcopy.Record) {
+		c.Encryption, c.ZeroTrust = string(wire.EncryptionRequired), c.ZeroTrust || zeroTrust
+	}) {
+		return nil
+	}
 	if r.db == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()

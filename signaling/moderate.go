@@ -139,7 +139,7 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 			return refusal
 		}
 	}
-	pass := Pass{Room: r.id, Role: role, Holder: id.New("h_"), ID: id.New("v_")}
+	pass := Pass{Room: r.id, Role: role, Holder: r.admission.access.newHolder(), ID: id.New("v_")}
 	if old.pass.isInvited() {
 		pass.ID = invitedPrefix + pass.ID
 	}

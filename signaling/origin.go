@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -63,6 +64,9 @@ func readOrigin(tx *store.Tx, room string) (o roomOrigin, err error) {
 
 // loadOrigin returns the origin of a room; the zero value if none is stored.
 func (r *Rooms) loadOrigin(ctx context.Context, room string) (o roomOrigin, err error) {
+	if c, ok := r.getCopy().Get(room); ok {
+		return getRecordOrigin(c), nil
+	}
 	if r == nil {
 		return o, nil
 	}
@@ -82,6 +86,12 @@ func (r *Rooms) loadOrigin(ctx context.Context, room string) (o roomOrigin, err 
 
 // mergeOrigin merges an origin into the stored one and returns the result.
 func (r *Rooms) mergeOrigin(ctx context.Context, room string, later roomOrigin) (o roomOrigin, err error) {
+	if r.getCopy().Update(room, func(c *roomcopy.Record) {
+		o = getRecordOrigin(*c).merge(later)
+		c.Guarded, c.Organization, c.Application = o.guarded, o.organization, o.application
+	}) {
+		return o, nil
+	}
 	if r.db == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()

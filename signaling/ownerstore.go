@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -87,6 +88,9 @@ type ownerStore struct{ svc *Service }
 
 // read returns the ownership without the members.
 func (s ownerStore) read(ctx context.Context, room string) (o ownership, err error) {
+	if c, ok := s.svc.cfg.getRoomCopy().Get(room); ok {
+		return ownership{account: c.Owner, space: c.Space, closure: c.Closure}, nil
+	}
 	db, spaces := s.svc.access.findDatabase(), s.findSpaces()
 	if db == nil {
 		return o, nil
@@ -120,6 +124,14 @@ func (s ownerStore) load(ctx context.Context, room string) (ownership, error) {
 	return o, err
 }
 
+// insertOwner stores the owner of a new room.
+func (s ownerStore) insertOwner(ctx context.Context, room, account string, q wire.MeetingRequest) error {
+	if s.svc.cfg.getRoomCopy().Update(room, func(c *roomcopy.Record) { c.Owner, c.Space, c.Unlisted = account, q.Space, q.Unlisted }) {
+		return nil
+	}
+	return s.svc.access.execute(ctx, insertOwnership, room, account, q.Space, q.Unlisted)
+}
+
 func (s ownerStore) findSpaces() ownerlink.Spaces {
 	if directory, ok := s.svc.cfg.Accounts.(ownerDirectory); ok {
 		return directory.GetSpaces()
@@ -128,6 +140,9 @@ func (s ownerStore) findSpaces() ownerlink.Spaces {
 }
 
 func (s ownerStore) listMembers(ctx context.Context, space string) (ownerlink.Members, error) {
+	if members := s.svc.cfg.getRoomCopy().ListMembers(space); members != nil {
+		return members, nil
+	}
 	spaces := s.findSpaces()
 	if spaces == nil {
 		return ownerlink.Members{}, nil

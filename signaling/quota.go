@@ -40,6 +40,9 @@ func (r *Rooms) chargeRoom(ctx context.Context, account, room string) error {
 	if r == nil || r.db == nil || r.quota.maxRooms == 0 || account == "" {
 		return nil
 	}
+	if _, copied := r.getCopy().Get(room); copied && r.getCopy().CountNew(account) < r.quota.maxRooms {
+		return nil
+	}
 	return r.quota.countRefusal(r.db.Update(ctx, func(tx *store.Tx) error {
 		var count int
 		if err := tx.One(countRecentRooms, []any{account, store.Micros(time.Now().Add(-quotaWindow))}, &count); err != nil {

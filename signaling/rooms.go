@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -32,9 +34,10 @@ var (
 // Rooms is the Directory of the nodes that share a room key and a store. Room ids are
 // self-authenticating, so only closed rooms and rooms with an admission policy are stored.
 type Rooms struct {
-	ids *id.Rooms
-	db  *roomStore // nil: in memory only
-	env RoomEnvironment
+	ids  *id.Rooms
+	db   *roomStore // nil: in memory only
+	env  RoomEnvironment
+	copy atomic.Pointer[roomcopy.Copy] // answers in place of db while the site is cut off
 
 	ignoresGuarded bool   // see IgnoreGuardedDefault
 	organization   string // see SetAccountRules
@@ -108,6 +111,9 @@ func refuseOutage(err error) error {
 
 // Create implements Directory.
 func (r *Rooms) Create(context.Context) (string, error) {
+	if room, ok := r.getCopy().Create(r.ids.New); ok {
+		return room, nil
+	}
 	if err := r.checkCreation(); err != nil {
 		return "", err
 	}
@@ -147,6 +153,9 @@ func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
 }
 
 func (r *Rooms) readClosure(ctx context.Context, room string) (closed bool, reason string, err error) {
+	if c, ok := r.getCopy().Get(room); ok {
+		return c.Closure != "", c.Closure, nil
+	}
 	if r.db == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -168,6 +177,9 @@ func (r *Rooms) Close(ctx context.Context, room string) error {
 	if !ok {
 		return refuse(wire.NotFound, "room not found on this server", "")
 	}
+	if r.getCopy().Update(proper, func(c *roomcopy.Record) { c.Closure = reasonClosed }) {
+		return nil
+	}
 	if r.db == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -185,6 +197,9 @@ func (r *Rooms) Close(ctx context.Context, room string) error {
 
 // Door implements Directory.
 func (r *Rooms) Door(ctx context.Context, room string) (Door, error) {
+	if c, ok := r.getCopy().Get(room); ok {
+		return Door{wire.Door{Lobby: c.Lobby, Locked: c.Locked, Colleagues: wire.ColleagueAdmission(c.Colleagues), History: wire.ChatHistory(c.History)}, strings.Fields(c.Barred)}, nil
+	}
 	if r.db == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -206,6 +221,12 @@ func (r *Rooms) Door(ctx context.Context, room string) (Door, error) {
 
 // SetDoor implements Directory.
 func (r *Rooms) SetDoor(ctx context.Context, room string, d Door) error {
+	if r.getCopy().Update(room, func(c *roomcopy.Record) {
+		c.Door = roomcopy.Door{Lobby: d.Lobby, Locked: d.Locked, Colleagues: string(d.Colleagues), History: string(d.History)}
+		c.Barred = strings.Join(d.Barred, " ")
+	}) {
+		return nil
+	}
 	if r.db == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()

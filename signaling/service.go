@@ -459,7 +459,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 		return wire.Meeting{}, s.public(err, "set the encryption policy")
 	}
 	if account := s.cfg.Accounts.Account(ctx); account != "" && !q.Personal {
-		if err := s.access.execute(ctx, insertOwnership, room, account, q.Space, q.Unlisted); err != nil {
+		if err := (ownerStore{s}).insertOwner(ctx, room, account, q); err != nil {
 			return wire.Meeting{}, s.public(err, "create a room")
 		}
 	}

@@ -372,10 +372,11 @@ func (s *Service) resume(l *Link, reqID int64, r *wire.Resume) *wire.Error {
 	if r.Version != wire.Version {
 		return wrongVersion()
 	}
+	cutOff := s.cfg.getRoomCopy().IsCutOff()
 	s.mu.Lock()
 	sess := s.sessions[r.Session]
 	room, _ := RoomOfSession(r.Session)
-	moving := s.transfers.isMoving(room)
+	moving := s.transfers.isMoving(room, cutOff)
 	s.mu.Unlock()
 	if sess == nil && moving {
 		return refuseMoved()

@@ -21,6 +21,7 @@ func NewHandovers(s *Service) Handovers { return Handovers{s} }
 
 // SetCluster makes the Service a node of a cluster. Call it before accepting connections.
 func (h Handovers) SetCluster(c Cluster) {
+	attachCopy(h.svc, c)
 	h.svc.mu.Lock()
 	defer h.svc.mu.Unlock()
 	h.svc.transfers.cluster = c

@@ -8,7 +8,8 @@
 //   - Neither a takeover nor the lookup of a running meeting waits for the database.
 //   - A lookup during a takeover or a move waits for the new owner.
 //   - A room is placed again only if its owner has disconnected and has also stopped writing its
-//     heartbeat to the database. A broken link alone never starts a second meeting.
+//     heartbeat to the database. A broken link alone never starts a second meeting, except at
+//     a site that it cuts off from the database too.
 //   - If two connected nodes own different instances of a room, the lower instance is abandoned.
 package directory
 
@@ -85,7 +86,7 @@ type Database interface {
 	Update(ctx context.Context, f func(*store.Tx) error) error
 }
 
-// Config configures a Directory. All fields but HasMorePeers and FindRegion are required.
+// Config configures a Directory. All fields but HasMorePeers, FindRegion and PlaceAtSite are required.
 type Config struct {
 	Members  Members
 	Meetings Meetings
@@ -93,6 +94,8 @@ type Config struct {
 	Placer   *placement.Placer
 	// FindRegion returns the region to which a room is pinned, or "".
 	FindRegion func(ctx context.Context, room string) (string, error)
+	// PlaceAtSite chooses the node of a new meeting while the site is cut off. A node with a region needs it.
+	PlaceAtSite func(room string, members []node.Info) (node.ID, error)
 	// Dial and Listener carry Protocol between authenticated nodes. Run closes the Listener.
 	Dial     func(ctx context.Context, to node.ID) (net.Conn, error)
 	Listener net.Listener
@@ -166,10 +169,12 @@ func (d *Directory) Update(o Ownership, owned bool) {
 	case owned:
 	case o.Owner == d.self:
 		a.State = stateEnded
+	case o.Owner == "" && d.IsCutOff(): // no successor is within reach, so nobody should wait for one
+		a.State = stateEnded
 	default:
 		a.State = stateMoved
 	}
-	if d.table.applyOwn(a) && a.State != stateMoved { // after a move the successor writes the row
+	if d.table.applyOwn(a) && (owned || o.Owner == d.self) { // after a move the successor writes the row
 		d.rows.changes.push(a)
 	}
 	if _, _, ok := d.table.findConflict(o.Room); ok { // Abandon must not be called from within Update
@@ -212,7 +217,7 @@ func (d *Directory) Find(ctx context.Context, room string) (node.ID, error) {
 			owner, err = d.readOwner(tx, room)
 			return err
 		})
-		if errors.Is(err, store.ErrUnavailable) && d.connectedToAll() {
+		if errors.Is(err, store.ErrUnavailable) && (d.connectedToAll() || d.IsCutOff()) {
 			return "", ErrNoMeeting
 		}
 		return owner, err
@@ -280,7 +285,10 @@ func (d *Directory) Changed() <-chan struct{} { return d.table.changed.Wait() }
 // either is pending.
 func (d *Directory) resolve(ctx context.Context, room string, fromDatabase func() (node.ID, error)) (node.ID, error) {
 	for start := time.Now(); ; {
-		changed := d.Changed()
+		changed, cutOff := d.Changed(), d.IsCutOff()
+		if cutOff {
+			d.forgetLostOwners(room)
+		}
 		owner, err := d.table.lookup(room)
 		switch {
 		case errors.Is(err, ErrNoMeeting):
@@ -300,7 +308,7 @@ func (d *Directory) resolve(ctx context.Context, room string, fromDatabase func(
 		if d.checkPartition(ctx, room) {
 			return "", ErrPartitioned
 		}
-		if waited := time.Since(start); waited >= ownerWait || waited >= outageWait && !d.cfg.Database.Available() {
+		if waited := time.Since(start); waited >= ownerWait || waited >= outageWait && !cutOff && !d.cfg.Database.Available() {
 			d.timeouts.Add(1)
 			return "", ErrUnreachable
 		}
@@ -315,6 +323,9 @@ func (d *Directory) resolve(ctx context.Context, room string, fromDatabase func(
 
 // assign returns the owner that a room's row names, or reserves the room for the result of choose.
 func (d *Directory) assign(ctx context.Context, room string, choose func() (node.ID, error)) (owner node.ID, err error) {
+	if d.IsCutOff() {
+		return d.cfg.PlaceAtSite(room, d.connectedMembers())
+	}
 	var reserved bool
 	err = d.cfg.Database.Update(ctx, func(tx *store.Tx) error {
 		reserved = false
@@ -370,6 +381,9 @@ func (d *Directory) reconcile(ctx context.Context) {
 		d.resolveConflict(a.Room)
 	}
 	d.liveness.exchange(ctx)
+	if d.IsCutOff() {
+		d.table.expire(func(node.ID) bool { return true })
+	}
 	for id, rooms := range d.table.expire(d.liveness.dead) {
 		d.cfg.Log.Warn("meetings lost with their node", "node", id, "meetings", rooms)
 	}

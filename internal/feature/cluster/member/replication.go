@@ -60,6 +60,7 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 				r.routing.directory.Update(directory.Ownership(o), owned)
 			}
 		},
+		IsCutOff: func() bool { return r.routing.IsCutOff() },
 		Lost: func(id node.ID) {
 			if r.routing != nil && r.routing.NodeLost != nil {
 				r.routing.NodeLost(id)
@@ -145,6 +146,7 @@ func (r *replication) Claim(ctx context.Context, room string) error {
 
 // Opened implements signaling.Cluster.
 func (r *replication) Opened(ctx context.Context, m *signaling.Meeting) {
+	r.routing.site.watchRoom(m.Room())
 	r.manager.Open(ctx, confinedMeeting{replicatedMeeting{m}, r.rules})
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -33,6 +34,7 @@ type RoutingConfig struct {
 	Settings config.Config
 	Pins     *residency.Pins // nil: no identity service
 	Database *store.Monitor
+	Copies   *localcopy.Dir // nil: no autonomy
 	Rooms    *signaling.Rooms
 	RoomIDs  *id.Rooms
 	Tokens   *signaling.Tokens
@@ -54,6 +56,7 @@ type Routing struct {
 	cfg       RoutingConfig
 	placer    placement.Placer
 	directory *directory.Directory
+	site      localSite
 	log       *slog.Logger
 
 	// Set before the node serves.
@@ -73,10 +76,11 @@ func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 		Links: m.Links, Members: m.Members, cfg: cfg, placer: placement.Placer{PreferEntry: cfg.Settings.Cluster.Placement == "entry"}, log: m.log,
 		Pins: cfg.Pins, tasks: run.NewGroup(context.Background()),
 	}
-	r.Ready, r.Close = r.checkReady, r.close
+	r.Ready, r.Close, r.site.routing = r.checkReady, r.close, r
 	r.directory = directory.New(directory.Config{
 		Members: r.Members, Meetings: r, Database: cfg.Database, Placer: &r.placer, Listener: r.Links.Listen(directory.Protocol), Log: r.log,
 		HasMorePeers: m.witness.HasMorePeers,
+		PlaceAtSite:  r.site.placeRoom,
 		FindRegion:   cfg.Pins.FindRoomRegion,
 		Dial: func(ctx context.Context, to node.ID) (net.Conn, error) {
 			return r.Links.Dial(ctx, to, directory.Protocol)
@@ -150,6 +154,7 @@ func (r *Routing) checkReady() error {
 	switch {
 	case r.Members.Self().State == node.Draining:
 		return errors.New("draining")
+	case r.IsCutOff(): // the site's clients reach no other nodes
 	case r.directory.Isolated() && (len(r.replicas.manager.Owned()) == 0 || !r.cfg.Database.Available()):
 		return errors.New("cut off from the other nodes of the cluster")
 	}

@@ -47,6 +47,7 @@ func (r *Routing) Route(ctx context.Context, remote string, request wire.Request
 	case socket == nil: // a resume without a meeting is refused, and the join that follows is routed
 		return ws.Route{Local: target.Place || r.Running(target.Room)}, nil
 	}
+	r.site.watchRoom(target.Room)
 	return r.trackSocket(socket), nil
 }
 

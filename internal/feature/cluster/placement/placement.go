@@ -135,6 +135,14 @@ func hasReserve(members []node.Info) bool {
 	return total == largest || used < maxUtilization*float64(total-largest)
 }
 
+// PlaceByHash chooses among at least one node without regard to small differences of load, so that
+// nodes agree without a database.
+func PlaceByHash(room string, members []node.Info) node.ID {
+	return slices.MinFunc(members, func(a, b node.Info) int {
+		return cmp.Or(prefer(a.Eligible(), b.Eligible()), cmp.Compare(a.Load.Overload, b.Load.Overload), cmp.Compare(weight(room, a.ID), weight(room, b.ID)))
+	}).ID
+}
+
 // Standbys returns the nodes that may be standbys of a meeting that self owns, best first: those in
 // the same region, then those in another failure domain, then those with headroom and a like uplink.
 // Rendezvous hashing breaks ties, which spreads the meetings of one node over all others.

@@ -115,6 +115,9 @@ func (m *Manager) Open(ctx context.Context, meeting Meeting) {
 		m: m, meeting: meeting, log: m.cfg.Log.With("room", room), wake: make(chan struct{}, 1), done: make(chan struct{}),
 		id: termID{Room: room, Instance: newInstance(), Generation: 1},
 	}
+	if m.cfg.IsCutOff != nil && m.cfg.IsCutOff() {
+		o.id.Instance /= 2 // so that it yields to any meeting on the side of the database
+	}
 	m.mu.Lock()
 	if inherited, ok := m.expected[room]; ok {
 		o.id, o.succession.inherited = inherited.id, inherited.standbys

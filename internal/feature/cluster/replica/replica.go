@@ -146,6 +146,8 @@ type Config struct {
 	// AcceptWitness reports whether a term with this standby may have this witness, which is nil for
 	// the database.
 	AcceptWitness func(standby node.Info, witness *node.Info) bool
+	// IsCutOff, if set, reports whether this node's site is cut off from the database.
+	IsCutOff func() bool
 	// Lost, if set, is called when the connection to a node ends.
 	Lost func(node.ID)
 	Log  *slog.Logger

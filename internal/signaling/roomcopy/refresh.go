@@ -1,0 +1,174 @@
+package roomcopy
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
+)
+
+// The names of the copies on the disk.
+const (
+	allName     = "rooms"
+	changesName = "changes"
+)
+
+const (
+	// activeInterval bounds the age of the rules of a running meeting at a cut.
+	activeInterval = 2 * time.Second
+	retryInterval  = 250 * time.Millisecond
+	// The pause between two reads of all rooms grows with their size, which keeps a site's link free.
+	minPause      = 15 * time.Second
+	pausePerRoom  = 5 * time.Millisecond
+	pausePerSpace = 100 * time.Millisecond
+)
+
+// New reads the copies from the disk, which reports their problems itself.
+func New(cfg Config) *Copy {
+	c := &Copy{cfg: cfg, wake: make(chan struct{}, 1), entries: map[string]*Entry{}}
+	c.allAt, _ = cfg.Disk.Read(allName, &c.all)
+	return c
+}
+
+// Watch makes the node remember a room for as long as that has a meeting.
+func (c *Copy) Watch(room string) {
+	if c == nil || c.IsCutOff() {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.entries[room] == nil {
+		c.entries[room] = &Entry{Room: room}
+		select {
+		case c.wake <- struct{}{}:
+		default:
+		}
+	}
+	c.entries[room].activeAt = time.Now()
+}
+
+// FollowActive keeps the watched rooms current and stores the site's changes, until the context ends.
+func (c *Copy) FollowActive(ctx context.Context) error {
+	var stored []Entry // read here, because the predecessor in an upgrade may have written until now
+	if _, err := c.cfg.Disk.ReadAnyAge(changesName, &stored); err == nil {
+		c.mu.Lock()
+		for _, e := range stored {
+			c.entries[e.Room] = &e
+		}
+		c.mu.Unlock()
+	}
+	for failed := false; ctx.Err() == nil; run.Sleep(ctx, retryInterval) {
+		err := c.refreshActive(ctx)
+		if err != nil && !failed {
+			c.logFailure(ctx, err)
+		}
+		if failed = err != nil; !failed {
+			select {
+			case <-ctx.Done():
+			case <-c.wake:
+			case <-time.After(activeInterval - retryInterval):
+			}
+		}
+	}
+	return nil
+}
+
+// sweepEntries forgets the rooms that are no longer needed, and lists the others.
+func (c *Copy) sweepEntries() (rooms []string, changed []Entry, synced bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for room, e := range c.entries {
+		if c.cfg.HasMeeting(room) {
+			e.activeAt = time.Now()
+		}
+		if e.isChanged() {
+			changed = append(changed, *e)
+		} else if !e.isActive() && (c.cfg.Disk == nil || c.allAt.After(e.activeAt)) { // the complete copy has caught up
+			delete(c.entries, room)
+		}
+	}
+	return slices.AppendSeq([]string{}, maps.Keys(c.entries)), changed, c.synced
+}
+
+func (c *Copy) refreshActive(ctx context.Context) error {
+	rooms, changed, synced := c.sweepEntries()
+	if synced && len(rooms) == 0 {
+		return nil
+	}
+	if err := c.mergeChanges(ctx, changed); err != nil {
+		return err
+	}
+	began := time.Now()
+	current, err := c.cfg.Database.ReadRooms(ctx, rooms)
+	if err != nil {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.synced = true
+	for room, r := range current.Rooms {
+		if e := c.entries[room]; e != nil && !e.isChanged() {
+			e.Base, e.Record, e.Members, e.Version = r, r, current.Spaces[r.Space], began.UnixMicro()
+		}
+	}
+	return nil
+}
+
+func (c *Copy) mergeChanges(ctx context.Context, changed []Entry) error {
+	slices.SortFunc(changed, func(a, b Entry) int { return b.activeAt.Compare(a.activeAt) })
+	for i, merged := range changed {
+		if err := c.cfg.Database.MergeRoom(ctx, merged); err != nil {
+			return err
+		}
+		if i == 0 {
+			defer c.saveChanges()
+		}
+		c.mu.Lock()
+		e := c.entries[merged.Room]
+		e.Base, e.Created, e.activeAt = merged.Record, false, time.Now()
+		c.mu.Unlock()
+	}
+	return nil
+}
+
+// saveChanges leaves it to the disk to report a failure.
+func (c *Copy) saveChanges() {
+	if c.cfg.Disk == nil {
+		return
+	}
+	c.saving.Lock()
+	defer c.saving.Unlock()
+	_ = c.cfg.Disk.Write(changesName, time.Now(), slices.DeleteFunc(c.ListEntries(), func(e Entry) bool { return !e.isChanged() }))
+}
+
+// FollowAll keeps the copy of all rooms current, until the context ends.
+func (c *Copy) FollowAll(ctx context.Context) error {
+	for pause, failed := time.Second, false; run.Sleep(ctx, pause); {
+		began := time.Now()
+		all, err := c.cfg.Database.ReadRooms(ctx, nil)
+		if err != nil && !failed {
+			c.logFailure(ctx, err)
+		}
+		if pause, failed = time.Second, err != nil; failed {
+			continue
+		}
+		c.mu.Lock()
+		c.all, c.allAt = all, began
+		c.mu.Unlock()
+		if c.cfg.Disk.Write(allName, began, all) == nil && c.cfg.Disk.FindProblems() != nil {
+			c.saveChanges() // replaces a damaged file
+		}
+		pause = minPause + time.Duration(len(all.Rooms))*pausePerRoom + time.Duration(len(all.Spaces))*pausePerSpace
+	}
+	return nil
+}
+
+func (c *Copy) logFailure(ctx context.Context, err error) {
+	if ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
+		c.cfg.Log.Warn("local copy of the rooms not synchronized", "err", err)
+	}
+}

@@ -1,0 +1,165 @@
+package signaling
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+const (
+	roomsPerRead = 50
+
+	recordColumns = ` SELECT r.room, COALESCE(d.lobby, 0), COALESCE(d.locked, 0), COALESCE(d.colleagues, ''), COALESCE(d.history, ''), COALESCE(d.barred, ''),
+		CASE WHEN c.room IS NULL THEN '' WHEN c.reason = '' THEN 'closed' ELSE c.reason END, COALESCE(e.policy, ''), COALESCE(e.zero_trust, 0),
+		COALESCE(o.guarded, 0), COALESCE(o.organization, ''), COALESCE(o.application, ''), COALESCE(s.account, a.owner, ''), COALESCE(a.space, ''),
+		COALESCE(a.links, 0), COALESCE(a.first_epoch, 0), COALESCE(a.last_epoch, 0), COALESCE(a.phase, 0), COALESCE(a.ends_ms, 0),
+		COALESCE(k.code, ''), COALESCE(k.expires, 0), COALESCE(p.account, ''), s.room IS NOT NULL
+		FROM r LEFT JOIN door d ON d.room = r.room LEFT JOIN closed_room c ON c.room = r.room LEFT JOIN room_encryption e ON e.room = r.room
+		LEFT JOIN room_origin o ON o.room = r.room LEFT JOIN room_access a ON a.room = r.room LEFT JOIN room_code k ON k.room = r.room
+		LEFT JOIN personal_room p ON p.room = r.room LEFT JOIN scheduled_meeting s ON s.room = r.room`
+)
+
+var (
+	selectRecords = Domain.Query(`WITH r (room) AS (VALUES (CAST(? AS TEXT))` + strings.Repeat(`, (?)`, roomsPerRead-1) + `)` + recordColumns + ` WHERE r.room <> ''`)
+	// Beyond the limit, the rooms without an address go first, from the least recently used.
+	selectAllRecords = Domain.Query(`WITH r (room) AS (SELECT room FROM room_access UNION SELECT room FROM room_origin UNION SELECT room FROM door
+		UNION SELECT room FROM room_encryption UNION SELECT room FROM room_code UNION SELECT room FROM scheduled_meeting)` + recordColumns + `
+		ORDER BY c.room IS NOT NULL, k.room IS NULL AND p.room IS NULL, COALESCE(a.ends_ms, 0) DESC LIMIT 50000`)
+
+	mergeOwnership = Domain.Query(`INSERT INTO room_access (room, owner, space, unlisted) VALUES (?, ?, ?, ?)
+		ON CONFLICT (room) DO UPDATE SET owner = excluded.owner, space = excluded.space, unlisted = excluded.unlisted`)
+	mergeClosure = Domain.Query(`INSERT INTO closed_room (room, closed, reason) VALUES (?, ?, 'closed') ON CONFLICT (room) DO NOTHING`)
+	mergeCode    = Domain.Query(`INSERT INTO room_code (code, room, expires) VALUES (?, ?, ?) ON CONFLICT DO NOTHING`)
+)
+
+// roomSync implements roomcopy.Database.
+type roomSync struct {
+	svc *Service
+	db  *store.Monitor
+	// checked has the scheduled rooms that were looked up among the announcements of spaces. Only the
+	// read of all rooms uses it.
+	checked map[string]bool
+}
+
+// attachCopy lets the rooms outlast a cut of the site, if the cluster supports that.
+func attachCopy(s *Service, c Cluster) {
+	if keeper, ok := c.(roomcopy.Keeper); ok && s.access.findDatabase() != nil {
+		s.cfg.findRooms().copy.Store(keeper.OpenRoomCopy(roomSync{s, s.access.findDatabase().Monitor, map[string]bool{}}))
+	}
+}
+
+// getCopy may return nil, which knows no room.
+func (r *Rooms) getCopy() *roomcopy.Copy {
+	if r == nil {
+		return nil
+	}
+	return r.copy.Load()
+}
+
+func (c *Config) getRoomCopy() *roomcopy.Copy { return c.findRooms().getCopy() }
+
+// readRecords reads the named rooms, or all for nil.
+func readRecords(tx *store.Tx, rooms []string) (map[string]roomcopy.Record, error) {
+	records := map[string]roomcopy.Record{}
+	scan := func(row store.Row) (room string, err error) {
+		var r roomcopy.Record
+		err = row.Scan(&room, &r.Lobby, &r.Locked, &r.Colleagues, &r.History, &r.Barred, &r.Closure, &r.Encryption, &r.ZeroTrust,
+			&r.Guarded, &r.Organization, &r.Application, &r.Owner, &r.Space, &r.Links, &r.FirstEpoch, &r.LastEpoch, &r.Phase, &r.EndsAtMs,
+			&r.Code, &r.CodeExpires, &r.PersonalOf, &r.Scheduled)
+		records[room] = r
+		return room, err
+	}
+	if rooms == nil {
+		_, err := store.All(tx, selectAllRecords, nil, scan)
+		return records, err
+	}
+	for batch := range slices.Chunk(rooms, roomsPerRead) {
+		args := slices.Repeat([]any{""}, roomsPerRead)
+		for i, room := range batch {
+			args[i] = room
+		}
+		if _, err := store.All(tx, selectRecords, args, scan); err != nil {
+			return nil, err
+		}
+	}
+	return records, nil
+}
+
+// ReadRooms implements roomcopy.Database.
+func (s roomSync) ReadRooms(ctx context.Context, rooms []string) (result roomcopy.Snapshot, err error) {
+	if err := s.db.View(ctx, func(tx *store.Tx) (err error) {
+		result.Rooms, err = readRecords(tx, rooms)
+		return err
+	}); err != nil {
+		return result, err
+	}
+	result.Spaces = map[string]ownerlink.Members{}
+	for room, r := range result.Rooms {
+		var err error
+		if rooms == nil && r.Scheduled && r.Space == "" && !s.checked[room] {
+			var o ownership
+			o, err = ownerStore{s.svc}.read(ctx, room)
+			r.Space, s.checked[room] = o.space, err == nil
+		}
+		if _, read := result.Spaces[r.Space]; r.Space != "" && !read {
+			result.Spaces[r.Space], err = ownerStore{s.svc}.listMembers(ctx, r.Space)
+		}
+		if errors.Is(err, ErrDatabaseUnavailable) || ctx.Err() != nil {
+			return result, store.ErrUnavailable
+		}
+		if result.Rooms[room] = r; err != nil || r.Space != "" && result.Spaces[r.Space] == nil {
+			delete(result.Rooms, room)
+		}
+	}
+	return result, nil
+}
+
+// MergeRoom implements roomcopy.Database. Closures, removals, resets and stronger encryption always
+// apply. Any other change applies unless the database has one of its own.
+func (s roomSync) MergeRoom(ctx context.Context, e roomcopy.Entry) error {
+	return s.db.Update(ctx, func(tx *store.Tx) error {
+		records, err := readRecords(tx, []string{e.Room})
+		base, site, stored, number := e.Base, e.Record, records[e.Room], map[bool]int64{true: 1}
+		executeIf := func(due bool, q store.Query, args ...any) {
+			if due && err == nil {
+				_, err = tx.Exec(q, args...)
+			}
+		}
+		door, known := stored.Door, strings.Fields(base.Barred+" "+stored.Barred)
+		if door == base.Door {
+			door = site.Door
+		}
+		removed := slices.DeleteFunc(strings.Fields(site.Barred), func(entry string) bool { return slices.Contains(known, entry) })
+		barred := strings.Join(appendBarred(strings.Fields(stored.Barred), removed...), " ")
+		executeIf(door != stored.Door || len(removed) > 0, setDoor, e.Room, number[door.Lobby], number[door.Locked], barred, door.Colleagues, door.History)
+
+		before, policy, current := getRecordPolicy(base), getRecordPolicy(site), getRecordPolicy(stored)
+		executeIf(policy != before && (current == before || policy.rank() > current.rank()), setEncryption, e.Room, site.Encryption, number[site.ZeroTrust])
+
+		origin := getRecordOrigin(site).merge(getRecordOrigin(stored))
+		executeIf(origin != getRecordOrigin(stored), upsertOrigin, e.Room, number[origin.guarded], origin.organization, origin.application)
+		executeIf(site.Owner != base.Owner && cmp.Or(stored.Owner, stored.Space) == "", mergeOwnership, e.Room, site.Owner, site.Space, site.Unlisted)
+		executeIf(site.Links > stored.Links, upsertLinks, e.Room, site.Links)
+		executeIf(site.FirstEpoch > stored.FirstEpoch || stored.LastEpoch == 0, upsertMeeting, e.Room, site.FirstEpoch, site.LastEpoch, site.Phase, site.EndsAtMs)
+		executeIf(site.Closure != base.Closure, mergeClosure, e.Room, store.Micros(time.Now()))
+		executeIf(site.CodeExpires != base.CodeExpires, mergeCode, site.Code, e.Room, site.CodeExpires)
+		executeIf(site.Code == stored.Code && site.CodeExpires > stored.CodeExpires, extend, site.CodeExpires, e.Room)
+		return err
+	})
+}
+
+func getRecordPolicy(r roomcopy.Record) EncryptionPolicy {
+	return EncryptionPolicy{Level: wire.EncryptionPolicy(r.Encryption), ZeroTrust: r.ZeroTrust}
+}
+
+func getRecordOrigin(r roomcopy.Record) roomOrigin {
+	return roomOrigin{r.Guarded, r.Organization, r.Application}
+}

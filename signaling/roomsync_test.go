@@ -1,0 +1,102 @@
+package signaling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/id"
+	labmust "github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
+	"github.com/sotto-edge/sotto/internal/storage/localcopy"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// siteLink is a site's view of the database.
+type siteLink struct {
+	roomSync
+	cut atomic.Bool
+}
+
+func (l *siteLink) ReadRooms(ctx context.Context, rooms []string) (roomcopy.Snapshot, error) {
+	if l.cut.Load() {
+		return roomcopy.Snapshot{}, store.ErrUnavailable
+	}
+	return l.roomSync.ReadRooms(ctx, rooms)
+}
+
+func (l *siteLink) MergeRoom(ctx context.Context, e roomcopy.Entry) error {
+	if l.cut.Load() {
+		return store.ErrUnavailable
+	}
+	return l.roomSync.MergeRoom(ctx, e)
+}
+
+func TestSiteChangesAreMerged(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		ctx, db, ids, dir := t.Context(), storetest.Open(t, e.Fresh(t), Domain), id.NewRooms([32]byte{1}), t.TempDir()
+		center, site := NewRooms(ids, db), NewRooms(ids, db)
+		link, tasks := &siteLink{roomSync: roomSync{db: center.db.Monitor}}, run.NewGroup(ctx)
+		t.Cleanup(func() { _ = tasks.Stop() })
+		restart := func(lifetime time.Duration) {
+			_ = tasks.Stop()
+			site.copy.Store(roomcopy.New(roomcopy.Config{
+				Database: link, Disk: labmust.Get(localcopy.Open(dir, [32]byte{}, lifetime))(t), Log: slog.Default(),
+				IsCutOff: link.cut.Load, HasMeeting: func(string) bool { return false }, Share: func(roomcopy.Entry) {},
+			}))
+			tasks = run.NewGroup(ctx)
+			tasks.Go("all", site.getCopy().FollowAll)
+			tasks.Go("active", site.getCopy().FollowActive)
+		}
+		both, one, closed, lobby := ids.New(), ids.New(), ids.New(), Door{Door: wire.Door{Lobby: true}}
+		for _, room := range []string{both, one, closed} {
+			labmust.Succeed(t, center.SetDoor(ctx, room, lobby))
+		}
+		restart(time.Hour)
+		labmust.Eventually(t, func() error {
+			_, err := os.Stat(dir + "/local-copy/rooms")
+			return err
+		})
+		if _, copied := site.getCopy().Get(one); copied {
+			t.Error("the copy answers in place of the database")
+		}
+
+		link.cut.Store(true)
+		created := labmust.Get(site.createMarked(ctx))(t)
+		labmust.Get(site.mergeOrigin(ctx, created, roomOrigin{guarded: true, organization: "example.org"}))(t)
+		code, _, err := site.Code(ctx, created, time.Now().Add(time.Hour))
+		labmust.Succeed(t, errors.Join(err, site.SetDoor(ctx, created, lobby), site.SetDoor(ctx, one, Door{}), site.Close(ctx, closed),
+			site.SetDoor(ctx, both, Door{Barred: []string{"site"}}), center.SetDoor(ctx, both, Door{wire.Door{Locked: true}, []string{"center"}}),
+			site.SetEncryptionPolicy(ctx, both, EncryptionPolicy{Level: wire.EncryptionOff}), center.requireEncryption(ctx, both, false),
+			center.SetEncryptionPolicy(ctx, one, EncryptionPolicy{Level: wire.EncryptionOff}), site.requireEncryption(ctx, one, false)))
+		if _, err := center.Lookup(ctx, created); err == nil || labmust.Get(site.Find(ctx, code))(t) != created {
+			t.Fatal("the new room is not local to the site")
+		}
+		restart(time.Nanosecond)
+		if _, copied := site.getCopy().Get(one); copied || site.getCopy().CanServe() {
+			t.Error("an expired copy answers")
+		}
+
+		link.cut.Store(false)
+		labmust.Eventually(t, func() error {
+			got := labmust.Get(link.ReadRooms(ctx, []string{both, one, closed, created}))(t).Rooms
+			if slices.Contains([]bool{
+				got[both].Locked, got[both].Barred == "center site", got[both].Encryption == "required",
+				!got[one].Lobby, got[one].Encryption == "required", got[closed].Closure == reasonClosed,
+				got[created].Lobby, got[created].Guarded, got[created].Code == code,
+			}, false) {
+				return fmt.Errorf("the database has %+v", got)
+			}
+			return nil
+		})
+	})
+}
