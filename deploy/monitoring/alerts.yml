@@ -11,7 +11,7 @@ groups:
           summary: "The admin listener does not answer."
           description: "Check the process, its log and server.admin_allow."
       - alert: SottoFault
-        expr: sotto_fault{fault=~"crash_loop|database_lost|disk_full|certificate_invalid"} == 1
+        expr: sotto_fault{fault=~"crash_loop|database_lost|database_rewound|disk_full|certificate_invalid"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -18,6 +18,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/store/outage"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/token"
 )
@@ -188,6 +189,14 @@ func (f *Follower) Policy(domain string) (Policy, bool) {
 	}
 	p, ok := about.Policies[domain]
 	return p, ok
+}
+
+// ListRewinds returns the rewinds of the issuer's database, which the caller must not modify.
+func (f *Follower) ListRewinds() []outage.Rewind {
+	if about := f.about.Load(); about != nil {
+		return about.Rewinds
+	}
+	return nil
 }
 
 // WatchPolicies returns the policies by domain, which the caller must not modify, and a channel that

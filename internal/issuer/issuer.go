@@ -26,6 +26,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/store/outage"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -47,8 +48,9 @@ const MaxLen = 4 << 20
 // About says whose signature counts, and what organisations allow.
 type About struct {
 	At       time.Time           `json:"at"`
-	Keys     []ed25519.PublicKey `json:"keys"`     // of tokens; in base64
-	Policies map[string]Policy   `json:"policies"` // by domain
+	Keys     []ed25519.PublicKey `json:"keys"`              // of tokens; in base64
+	Policies map[string]Policy   `json:"policies"`          // by domain
+	Rewinds  []outage.Rewind     `json:"rewinds,omitempty"` // of the issuer's database
 }
 
 // Policy is the part of what an organisation allows that others have to enforce.

@@ -100,6 +100,14 @@ func (d *Database) Start() error {
 // Stop shuts the server down, so that connections are closed and refused.
 func (d *Database) Stop() { d.server.Stop() }
 
+// TakeBaseBackup copies all databases with pg_basebackup.
+func (d *Database) TakeBaseBackup() error { return d.server.TakeBaseBackup() }
+
+// RestoreBaseBackup restarts the server from that copy.
+func (d *Database) RestoreBaseBackup() error {
+	return errors.Join(d.server.RestoreBaseBackup(), d.Start())
+}
+
 // Blackhole makes the server stop responding, without closing connections. Lab.Heal undoes it.
 func (d *Database) Blackhole() error { return d.BlackholeFor(d.lab.Nodes...) }
 

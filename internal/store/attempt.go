@@ -22,6 +22,7 @@ const (
 	dumpTx
 	migrationTx
 	probeTx // uses a reserved connection
+	checkTx // for a rewind
 )
 
 func (k txKind) isReadOnly() bool { return k == readTx || k == dumpTx }
@@ -50,6 +51,11 @@ type attempt struct {
 	blocked bool // the previous attempt timed out on a lock
 	slow    bool // an earlier attempt may have exceeded idleTimeout
 
+	heartbeat bool   // the commit is counted even if nothing has changed
+	count     string // the statement that counts the commit, or ""
+	commits   int64  // its result
+	server    string // behind a pooler, the start time of the server
+
 	backend  atomic.Int64 // process ID on the server; 0 until the transaction has begun
 	progress atomic.Bool  // a statement has completed since the last check
 }
@@ -74,7 +80,7 @@ func (a *attempt) formatBegin(cfg *pgconfig.Config) string {
 		return begin + cfg.FormatExemption(pgconfig.IdleTimeout, "1h") + cfg.FormatExemption(pgconfig.LockTimeout, "1h") + cfg.FormatExemption(pgconfig.UserTimeout, "0")
 	case migrationTx:
 		return `BEGIN;` + cfg.FormatExemption(pgconfig.IdleTimeout, "30s") + cfg.FormatLocal(pgconfig.LockTimeout, "1h")
-	case probeTx:
+	case probeTx, checkTx:
 		begin, lock = `BEGIN ISOLATION LEVEL READ COMMITTED;`, "5s"
 	}
 	return begin + cfg.FormatLocal(pgconfig.IdleTimeout, idle) + cfg.FormatLocal(pgconfig.LockTimeout, lock)

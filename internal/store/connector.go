@@ -90,29 +90,49 @@ func (c postgresConn) BeginTx(ctx context.Context, _ driver.TxOptions) (driver.T
 		return nil, driver.ErrBadConn
 	}
 	if c.connector.pooled {
-		begin += `SELECT pg_backend_pid()`
+		begin += `SELECT pg_backend_pid(), pg_postmaster_start_time()`
 	}
 	results, err := conn.Exec(ctx, begin).ReadAll()
 	backend := int64(conn.PID())
 	if err == nil && c.connector.pooled {
-		backend, err = strconv.ParseInt(string(results[len(results)-1].Rows[0][0]), 10, 64)
+		row := results[len(results)-1].Rows[0]
+		a.server = string(row[1])
+		backend, err = strconv.ParseInt(string(row[0]), 10, 64)
 	}
 	if err != nil {
 		_ = c.Close() // it may be in a failed transaction
 		return nil, err
 	}
 	a.backend.Store(backend)
-	return postgresTx{ctx, c.Conn}, nil
+	tx := postgresTx{ctx, c.Conn, a}
+	if checked := conn.CustomData()[checkedServer]; checked != nil && checked != a.server {
+		delete(conn.CustomData(), checkedServer)
+		return nil, errors.Join(errServerChanged, tx.Rollback())
+	}
+	return tx, nil
 }
 
 // postgresTx is an open transaction of a postgresConn.
 type postgresTx struct {
-	ctx  context.Context
-	conn *stdlib.Conn
+	ctx     context.Context
+	conn    *stdlib.Conn
+	attempt *attempt
 }
 
-// Commit implements driver.Tx.
-func (tx postgresTx) Commit() error { return tx.end("COMMIT") }
+// Commit implements driver.Tx. It counts the commit in the same round trip.
+func (tx postgresTx) Commit() error {
+	if tx.attempt.count == "" {
+		return tx.end("COMMIT")
+	}
+	conn := tx.conn.Conn().PgConn()
+	results, err := conn.Exec(tx.ctx, tx.attempt.count+"COMMIT").ReadAll()
+	if err == nil && len(results[0].Rows) > 0 {
+		tx.attempt.commits, err = strconv.ParseInt(string(results[0].Rows[0][0]), 10, 64)
+	} else if err != nil && conn.TxStatus() != 'I' {
+		_ = tx.Rollback() // which closes the connection if it fails
+	}
+	return err
+}
 
 // Rollback implements driver.Tx.
 func (tx postgresTx) Rollback() error { return tx.end("ROLLBACK") }

@@ -33,6 +33,7 @@ const poolIdleTimeout = 30 * time.Second
 // postgresEngine is a pool of connections to whichever node takes writes.
 type postgresEngine struct {
 	counts    *counters
+	rewinds   *atomic.Pointer[rewindDetector]
 	connector *connector
 	db        *sql.DB
 	reserved  *sql.DB
@@ -51,7 +52,7 @@ func openPostgres(ctx context.Context, s *Store) (*postgresEngine, error) {
 		return nil, fmt.Errorf("connection string for PostgreSQL on %s has no sslmode: use sslmode=verify-full, or sslmode=disable on a trusted network", host)
 	}
 	cfg.OnNotice = notReplicated
-	e := &postgresEngine{counts: &s.counts, lockWaiters: make(chan struct{}, max(1, s.cfg.Connections/4))}
+	e := &postgresEngine{counts: &s.counts, rewinds: &s.rewinds, lockWaiters: make(chan struct{}, max(1, s.cfg.Connections/4))}
 	s.engine = e
 	if err := s.retry(ctx, func() error {
 		pooled, err := inspectServer(ctx, cfg)
@@ -139,7 +140,10 @@ func (e *postgresEngine) transact(ctx context.Context, a *attempt, f func(*Tx) e
 	defer func() { _ = conn.Close() }() // returns it to the pool
 	ctx, stop := a.watch(ctx, e.reserved)
 	defer stop()
-	err = e.runTransaction(ctx, conn, a, f)
+	if err = e.runCheckedTransaction(ctx, conn, a, f); errors.Is(err, errServerChanged) {
+		a.count = ""
+		err = e.runCheckedTransaction(ctx, conn, a, f)
+	}
 	if pg, ok := errors.AsType[*pgconn.PgError](err); ok && pg.Code == readOnly {
 		// A connection to a pooler outlasts the restart that makes its server a standby.
 		_ = conn.Raw(func(any) error { return driver.ErrBadConn }) // discards it
@@ -224,7 +228,7 @@ func (e *postgresEngine) runTransaction(ctx context.Context, conn *sql.Conn, a *
 	if a.kind.isReadOnly() {
 		return nil
 	}
-	if a.kind != probeTx {
+	if a.kind != probeTx && a.kind != checkTx {
 		e.counts.commits.Add(1)
 	}
 	return conn.Raw(func(dc any) error {

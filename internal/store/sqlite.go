@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync/atomic"
 	"time"
 
 	"modernc.org/sqlite"
@@ -21,15 +22,17 @@ import (
 // (write-ahead log).
 type sqliteEngine struct {
 	counts  *counters
+	rewinds *atomic.Pointer[rewindDetector]
 	readers *sql.DB
 	writer  *sql.DB // of the goroutine; migrations, before it writes
 	group   *run.Group
 	queue   chan *write
 
 	// Of the goroutine.
-	conn      *sql.Conn
-	prepared  map[string]*sql.Stmt
-	idleCache string // a pragma
+	conn           *sql.Conn
+	prepared       map[string]*sql.Stmt
+	idleCache      string // a pragma
+	countedChanges int64  // total_changes() at the last counted commit
 }
 
 // write is an Update on its way through the writer.
@@ -90,7 +93,7 @@ func openSQLite(ctx context.Context, s *Store) (*sqliteEngine, error) {
 		q := url.Values{"_pragma": append([]string{"busy_timeout(5000)", "journal_mode(WAL)", "synchronous(FULL)", "foreign_keys(1)", "secure_delete(1)"}, more...), "_txlock": {"immediate"}}
 		return (&url.URL{Scheme: "file", Path: path, RawQuery: q.Encode()}).String()
 	}
-	e := &sqliteEngine{counts: &s.counts, queue: make(chan *write), prepared: map[string]*sql.Stmt{}}
+	e := &sqliteEngine{counts: &s.counts, rewinds: &s.rewinds, queue: make(chan *write), prepared: map[string]*sql.Stmt{}}
 	e.idleCache = defaultCache
 	if s.cfg.SmallCache {
 		e.idleCache = smallCache
@@ -221,7 +224,7 @@ func (e *sqliteEngine) commit(first *write) int {
 		e.abandon(ctx, nil)
 		return 0
 	}
-	err := e.command(ctx, "COMMIT")
+	err := e.commitCounted(ctx)
 	if err != nil {
 		// Rolled back in this process; what a crash from here on would find in the log, nobody knows.
 		err = fmt.Errorf("%w (%w)", ErrUnknown, errors.Join(err, e.command(ctx, "ROLLBACK")))

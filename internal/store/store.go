@@ -12,6 +12,7 @@
 //   - A lost client or server is detected by the other side (docs/backup.md#timeouts).
 //   - A commit whose outcome cannot be determined returns ErrUnknown, never success.
 //   - A database written by a newer version is not modified.
+//   - With [DetectRewinds], the loss of an acknowledged write is noticed before the database is used again.
 //
 // There is no object mapping, query builder or row cache. Callers must encrypt secrets before
 // storing them.
@@ -78,9 +79,10 @@ const (
 
 // Store is an open database. All methods may be called from any goroutine.
 type Store struct {
-	cfg    Config
-	engine engine
-	counts counters
+	cfg     Config
+	engine  engine
+	counts  counters
+	rewinds atomic.Pointer[rewindDetector] // nil without DetectRewinds
 }
 
 type counters struct{ updates, commits, conflicts, waits, unknown atomic.Int64 }
@@ -221,4 +223,4 @@ func (s *Store) Stats() Stats {
 }
 
 // Close waits for transactions under way and closes the database. It may be called twice.
-func (s *Store) Close() error { return s.engine.close() }
+func (s *Store) Close() error { return errors.Join(s.engine.close(), s.rewinds.Load().close()) }

@@ -49,10 +49,16 @@ func (p *WriteProbe) Run(ctx context.Context) error {
 	return nil
 }
 
-// commitWrite inserts and deletes a row, which leaves nothing but must be logged and replicated.
+// commitWrite commits something that must be logged and replicated: the counter of [DetectRewinds], or else a
+// row that it deletes again.
 func (p *WriteProbe) commitWrite(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, writeProbeTimeout)
 	defer cancel()
+	if d := p.store.rewinds.Load(); d != nil {
+		return d.check(func(f func(*Tx) error) error {
+			return p.store.engine.transact(ctx, &attempt{kind: probeTx, heartbeat: true}, f)
+		})
+	}
 	return p.store.engine.transact(ctx, &attempt{kind: probeTx}, func(tx *Tx) error {
 		key := rand.Text()
 		_, err := tx.Exec(keepKey, writeProbeScope, key, []byte{}, []byte{}, 0)

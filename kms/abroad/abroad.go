@@ -246,7 +246,7 @@ func (a *Abroad) hear(ctx context.Context, p *peer) error {
 		for _, resource := range lost {
 			a.copies.Drop(resource)
 		}
-		if err == nil && last < max(1, after) {
+		if err == nil && (last < 1 || last < after && len(lost) == 0) { // after a rewind, revocations have earlier numbers
 			err = fmt.Errorf("abroad: invalid revocation cursor %d after %d", last, after)
 		}
 		if err != nil {

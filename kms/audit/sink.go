@@ -164,8 +164,12 @@ func (s *Sink) connection(ctx context.Context, tick *time.Ticker) error {
 		_ = conn.Close() // what broke it is returned, and nothing else is of interest
 		_ = watch.Wait()
 	}()
-	at := map[string]int64{}
+	at, epoch := map[string]int64{}, store.GetEpoch(s.cfg.Store)
 	for {
+		if current := store.GetEpoch(s.cfg.Store); current != epoch { // the chains continue from earlier records
+			epoch = current
+			clear(at)
+		}
 		select {
 		case err := <-gone:
 			return err

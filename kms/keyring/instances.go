@@ -37,6 +37,7 @@ type follower struct {
 	started bool
 	seq     int64           // of the last audit record that was applied
 	root    seal.Generation // at that time
+	epoch   int64           // of the store
 }
 
 type revocation struct{ event, object, resource string }
@@ -80,6 +81,10 @@ func (f *follower) catchUp(ctx context.Context) error {
 		return err
 	}); err != nil {
 		return err
+	}
+	if epoch := store.GetEpoch(cfg.Store); epoch != f.epoch { // the database may have lost cached keys
+		f.epoch = epoch
+		f.ring.cache.Clear()
 	}
 	for _, r := range revocations {
 		f.apply(r)

@@ -11,10 +11,12 @@ import (
 )
 
 var (
-	addWithdrawal   = Domain.Query(`INSERT INTO kr_withdrawal (org, domain, seq, resource, at) VALUES (?, ?, ?, ?, ?)`)
-	withdrawalsFrom = Domain.Query(`SELECT seq, resource FROM kr_withdrawal WHERE org = ? AND domain = ? AND seq > ? ORDER BY seq LIMIT ?`)
-	lastWithdrawal  = Domain.Query(`SELECT COALESCE(MAX(seq), 1) FROM kr_withdrawal WHERE org = ? AND domain = ?`)
-	oldWithdrawals  = Domain.Query(`DELETE FROM kr_withdrawal WHERE org = ? AND at < ?`)
+	addWithdrawal = Domain.Query(`INSERT INTO kr_withdrawal (org, domain, seq, resource, at) VALUES (?, ?, ?, ?, ?)`)
+	// A peer whose number is beyond the last row has it from before a rewind of the database.
+	withdrawalsFrom = Domain.Query(`SELECT seq, resource FROM kr_withdrawal w WHERE org = ? AND domain = ?
+		AND (seq > ? OR ? > (SELECT MAX(seq) FROM kr_withdrawal WHERE org = w.org AND domain = w.domain)) ORDER BY seq LIMIT ?`)
+	lastWithdrawal = Domain.Query(`SELECT COALESCE(MAX(seq), 1) FROM kr_withdrawal WHERE org = ? AND domain = ?`)
+	oldWithdrawals = Domain.Query(`DELETE FROM kr_withdrawal WHERE org = ? AND at < ?`)
 )
 
 // Another KMS asks for withdrawals again and again; an answer without any comes after patient. Removals on another node of the same
@@ -66,7 +68,7 @@ func (k *Keyring) Withdrawals(ctx context.Context, who wire.Caller, after int) (
 				return tx.One(lastWithdrawal, []any{k.cfg.Host, who.Peer}, &last)
 			}
 			var err error
-			out, err = store.All(tx, withdrawalsFrom, []any{k.cfg.Host, who.Peer, after, wire.MaxWithdrawn}, func(r store.Row) (wire.URI, error) {
+			out, err = store.All(tx, withdrawalsFrom, []any{k.cfg.Host, who.Peer, after, after, wire.MaxWithdrawn}, func(r store.Row) (wire.URI, error) {
 				var resource string
 				err := r.Scan(&last, &resource)
 				return k.uri(wire.Resources, resource), err

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/internal/feature/access"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/outage"
 )
 
 // openAccess opens the store of grants, which the later features check credentials against.
@@ -11,6 +13,7 @@ func (a *Appliance) openAccess(ctx context.Context) (err error) {
 	cfg := access.Config{Database: a.Database, Log: a.Log, Metrics: a.Metrics}
 	if a.Identity != nil {
 		cfg.Accounts, cfg.Domain = a.Identity.Follower.Statuses(), a.Identity.Domain
+		a.Rewinds.AddSource("identity", func(context.Context) ([]outage.Rewind, error) { return a.Identity.Follower.ListRewinds(), nil })
 	}
 	if a.Access, err = access.Open(ctx, cfg); err != nil {
 		return err
@@ -25,6 +28,7 @@ func (a *Appliance) openAccess(ctx context.Context) (err error) {
 	if a.Cluster != nil {
 		a.Cluster.Grants = a.Access
 	}
+	a.Access.AddTask("grant reload", store.FollowEpochs(a.Store, a.Access.DiscardCache))
 	a.Add(a.Access.Parts)
 	return nil
 }

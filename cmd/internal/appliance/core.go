@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/egressguard"
+	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/refusals"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
@@ -38,6 +39,7 @@ type State struct {
 	ownerToken string // for the banner; empty unless this start generated it
 	Store      *store.Store
 	Database   *store.Monitor // of the store
+	Rewinds    *operations.Rewinds
 	RoomIDs    *id.Rooms
 	Rooms      *signaling.Rooms
 	Events     *operations.Events
@@ -58,7 +60,7 @@ func (a *Appliance) openCore(ctx context.Context) (err error) {
 	markers := operations.DatabaseMarkers{Store: a.Settings.Store, DataDir: a.DataDir}
 	database := DescribeStore(a.Settings, a.DataDir, a.Options.Plugins.ListDomains())
 	database.SmallCache, database.Log = true, a.Log
-	if c.Store, err = markers.OpenStore(ctx, database); err != nil {
+	if c.Store, err = markers.OpenStore(ctx, database, a.features.RepairRestored); err != nil {
 		return err
 	}
 	a.Closers.Add(c.Store.Close)
@@ -70,6 +72,8 @@ func (a *Appliance) openCore(ctx context.Context) (err error) {
 		return err
 	}
 	c.Database, c.Rooms = store.NewMonitor(c.Store), signaling.NewRooms(c.RoomIDs, c.Store)
+	c.Rewinds = operations.NewRewinds(c.Store, c.Database)
+	a.Health.AddCheck(health.Interval, c.Rewinds.ListFaults)
 	guard, err := egressguard.New(a.Settings)
 	if err != nil {
 		return err

@@ -28,7 +28,7 @@ type Plugins interface {
 // Features opens the features of one appliance, which calls the methods in this order. They hand their
 // routes, tasks and shutdown steps to [Host.Add]. A witness-only node calls none.
 type Features interface {
-	// RepairRestored runs at the first start after a restore of the database.
+	// RepairRestored runs at the first start after a restore of the database, and whenever it has gone back in time.
 	RepairRestored(*store.Tx) error
 	// OpenLinks connects to the services, before the core checks any credential.
 	OpenLinks() error

@@ -88,6 +88,9 @@ func (a *installation) ExtendAPI(api *appliance.API) error {
 	checks := serviceChecks{a.Settings, a.Health, a.approvals}
 	checks.watchConnectors(a.Services.Descriptors(), a.phones, streams.Hub, captions)
 	checks.watchRemoteServices(a.kms, a.identity)
+	if a.kms != nil {
+		a.Rewinds.AddSource("kms", a.approvals.ReadRewinds)
+	}
 
 	api.RecordingLibrary, api.SumVideos, api.LiveStreams, api.Sources.CaptionsToken = a.library, catalog.SumVideos, streams, captions.Token
 	api.SIP, api.Keys, api.ListFeatures = a.phones.Admin, a.kmsAdmin, a.listFeatures

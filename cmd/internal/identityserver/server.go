@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
@@ -20,6 +21,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
+	"github.com/sotto-edge/sotto/internal/feature/identity/core"
+	"github.com/sotto-edge/sotto/internal/feature/identity/providers"
 	"github.com/sotto-edge/sotto/internal/feature/identity/sso"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/net/httptunnel"
@@ -106,7 +109,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	}
 	marker := service.IdentityData(c.Data, c.Database).LossMarker()
 	marker.Store.Log = log
-	database, err := marker.OpenStore(ctx)
+	database, err := marker.OpenStore(ctx, repairRewind)
 	if err != nil {
 		return err
 	}
@@ -173,6 +176,13 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		return err
 	}
 	return c.acceptClients(p, svc, channelServer, claim, ready)
+}
+
+func repairRewind(tx *store.Tx) error {
+	if err := core.SkipLostChanges(tx, time.Now()); err != nil {
+		return err
+	}
+	return providers.SkipLostRevisions(tx, time.Now())
 }
 
 // loadOwnRoot returns the self-signed certificate, or nil if a CA has issued the service's certificate.

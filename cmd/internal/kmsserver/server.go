@@ -116,7 +116,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	group, log := p.Group, p.Log
 	marker := service.KMSData(c.Data, c.Database).LossMarker()
 	marker.Store.Log = log
-	database, err := marker.OpenStore(ctx)
+	database, err := marker.OpenStore(ctx, func(tx *store.Tx) error { return restoremark.Record(tx, c.Domain) })
 	if err != nil {
 		return err
 	}
@@ -244,13 +244,13 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 			SignedOut: func(device string) bool { return users.Admit(ctx, wire.Caller{Device: device}) != nil },
 		},
 	}.Handler()
-	if err := p.ServeSocket(c.AccountsSocket, joins.AcceptLocal(group.Context(), approvals.WithSummary(keys, accounts))); err != nil {
+	if err := p.ServeSocket(c.AccountsSocket, joins.AcceptLocal(group.Context(), approvals.WithSummary(keys, approvals.WithRewinds(database, accounts)))); err != nil {
 		return err
 	}
 	if err := c.Backups.Start(group, backups.TargetOf(service.KMSData(c.Data, c.Database)), c.Version, log); err != nil {
 		return err
 	}
-	return c.acceptClients(group, server, keys, joins, log)
+	return c.acceptClients(group, server, keys, database, joins, log)
 }
 
 // instanceHooks passes the changes of other KMS instances to the parts that are opened after the
@@ -310,7 +310,7 @@ func (j sessionJournal) Refused(ctx context.Context, caller wire.Caller, cause k
 }
 
 // acceptClients opens the client socket and the relay connection, and prints the banner.
-func (c Config) acceptClients(group *run.Group, server *kms.Server, keys *keyring.Keyring, joins *joincheck.Client, log *slog.Logger) error {
+func (c Config) acceptClients(group *run.Group, server *kms.Server, keys *keyring.Keyring, database *store.Store, joins *joincheck.Client, log *slog.Logger) error {
 	serve := func(ctx context.Context, conn link.Conn) { server.Serve(ctx, conn) }
 	var addresses []string
 	if c.Socket != "" {
@@ -328,7 +328,7 @@ func (c Config) acceptClients(group *run.Group, server *kms.Server, keys *keyrin
 	for _, relay := range relays {
 		relay.Report = func(ctx context.Context, to door.Relay) {
 			joins.AttachRemote(ctx, to)
-			approvals.SendReports(ctx, keys, func() string { return string(c.checkBackups()) }, to)
+			approvals.SendReports(ctx, keys, database, func() string { return string(c.checkBackups()) }, to)
 		}
 		group.Go("relay "+relay.URL(), relay.Serve(serve))
 		addresses = append(addresses, relay.URL())

@@ -36,6 +36,8 @@ type Sources struct {
 	Insight      Insight
 	Usage        UsageReader
 	Quality      func(ctx context.Context, room string) (Quality, error)
+	// AcknowledgeRewinds ends the fault database_rewound.
+	AcknowledgeRewinds func(context.Context) error
 	// CaptionsToken admits captions connectors on other machines.
 	CaptionsToken string
 }
@@ -71,6 +73,8 @@ func Register(api huma.API, sources Sources, log *slog.Logger) {
 	h.registerUsage()
 	h.registerHistory()
 	h.registerInsight()
+	register(h, h.AcknowledgeRewinds != nil, describe(adminaccess.BackupsWrite, "acknowledge-rewind", http.MethodPost, "/health/acknowledge-rewind", "End the fault of databases that went back in time"),
+		func(ctx context.Context, _ *noInput) (*struct{}, error) { return nil, h.AcknowledgeRewinds(ctx) })
 	register(h, h.CaptionsToken != "", describe(adminaccess.ClusterWrite, "get-captions-token", http.MethodGet, "/captions/token", "Get the token of captions connectors on other machines"),
 		func(context.Context, *noInput) (*body[CaptionsToken], error) {
 			return &body[CaptionsToken]{CaptionsToken{h.CaptionsToken}}, nil

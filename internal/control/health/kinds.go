@@ -12,6 +12,7 @@ const (
 	ServiceNotReady      Kind = "service_not_ready"
 	DatabaseUnavailable  Kind = "database_unavailable"
 	DatabaseLost         Kind = "database_lost"
+	DatabaseRewound      Kind = "database_rewound"
 	DiskFull             Kind = "disk_full"
 	CertificateInvalid   Kind = "certificate_invalid"
 	Overloaded           Kind = "overloaded"
@@ -42,7 +43,7 @@ const (
 
 var (
 	faultKinds = []Kind{
-		CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DiskFull, CertificateInvalid, Overloaded,
+		CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DatabaseRewound, DiskFull, CertificateInvalid, Overloaded,
 		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied, ServiceFailing,
 	}
 	adviceKinds = []Kind{

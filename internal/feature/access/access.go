@@ -140,7 +140,14 @@ func (s *Grants) Watch() <-chan struct{} { return s.changed.Wait() }
 func (s *Grants) GetRevision() int64 {
 	s.cache.mu.Lock()
 	defer s.cache.mu.Unlock()
-	return s.cache.revision
+	return s.cache.changes
+}
+
+// DiscardCache makes the next poll read everything again, because the database uses revisions a second time.
+func (s *Grants) DiscardCache() {
+	s.cache.refreshing.Lock()
+	defer s.cache.refreshing.Unlock()
+	s.cache.stale = true
 }
 
 func (s *Grants) refreshCache(ctx context.Context, complete bool) error {

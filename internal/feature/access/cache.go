@@ -20,9 +20,11 @@ type cache struct {
 	db Database
 
 	refreshing sync.Mutex // held during refresh, which alone writes revision
+	stale      bool       // guarded by refreshing
 
 	mu            sync.Mutex
 	revision      int64
+	changes       int64 // of revision, which can repeat a value
 	revoked       map[string]bool
 	recent, older map[string]row
 }
@@ -86,7 +88,7 @@ func (c *cache) refresh(ctx context.Context, complete bool) (changed bool, err e
 		if err := tx.One(selectRevision, nil, &revision); err != nil {
 			return err
 		}
-		if rows, since = nil, c.revision; complete || revision < since {
+		if rows, since = nil, c.revision; complete || c.stale || revision < since {
 			since = 0
 		}
 		if revision > since {
@@ -98,7 +100,7 @@ func (c *cache) refresh(ctx context.Context, complete bool) (changed bool, err e
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if revision < c.revision { // the database has lost transactions
+	if c.stale || revision < c.revision { // the database has lost transactions
 		c.recent, c.older = nil, nil
 	}
 	if since == 0 {
@@ -113,6 +115,9 @@ func (c *cache) refresh(ctx context.Context, complete bool) (changed bool, err e
 			c.keepRow(r)
 		}
 	}
-	changed, c.revision = revision != c.revision, revision
+	if changed = c.stale || revision != c.revision; changed {
+		c.changes++
+	}
+	c.revision, c.stale = revision, false
 	return changed, nil
 }

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -20,8 +21,8 @@ func (t Target) recordRestore() (err error) {
 	state := datadir.BackupState(t.Dir)
 	outdated, _ := fs.Glob(os.DirFS(state), "*-status.json") // the pattern is valid
 	if t.hasDatabase() {
-		err = t.getLossMarker().Write()
-		outdated = append(outdated, sharedIDMarker) // a backup of an SQLite database has the ID only as a file
+		err = t.getLossMarker().RecordRestore(context.Background()) // the data is in place, so an interrupt must not skip this
+		outdated = append(outdated, sharedIDMarker)                 // a backup of an SQLite database has the ID only as a file
 	}
 	for _, name := range outdated {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(state, name)))

@@ -104,6 +104,7 @@ type Messaging struct {
 // Open builds the messaging API. Call it before the services and cfg.Accounts are started.
 func Open(cfg Config) (_ *Messaging, err error) {
 	m := &Messaging{cfg: cfg, hub: hub.New(), accounts: newAccounts(cfg)}
+	m.AddTask("messaging resync", store.FollowEpochs(cfg.Store, m.hub.Resync))
 	service := spaces.Config{Database: cfg.Database, Publishers: []spaces.Publisher{m.hub, usageCounter{cfg.Usage}}}
 	service.Quotas = spaces.NewQuotas(cfg.Settings.Messaging.SpacesPerDay, cfg.Settings.Messaging.InvitationsPerDay)
 	service.IsPresent = m.hub.IsPresent

@@ -34,7 +34,7 @@ func (m DatabaseMarkers) getRestoredFile() string {
 
 // OpenStore opens the appliance's database. It replaces a lost SQLite file, and records that. It refuses
 // an emptied PostgreSQL database, whose replacement the other nodes would back up.
-func (m DatabaseMarkers) OpenStore(ctx context.Context, cfg store.Config) (*store.Store, error) {
+func (m DatabaseMarkers) OpenStore(ctx context.Context, cfg store.Config, repair func(*store.Tx) error) (*store.Store, error) {
 	marker := lossmarker.Marker{Dir: m.DataDir, Store: cfg}
 	err := marker.Check(ctx)
 	if errors.Is(err, lossmarker.ErrLost) && !store.Remote(cfg.Database) {
@@ -43,7 +43,7 @@ func (m DatabaseMarkers) OpenStore(ctx context.Context, cfg store.Config) (*stor
 	if err != nil {
 		return nil, err
 	}
-	return marker.OpenStore(ctx)
+	return marker.OpenStore(ctx, repair)
 }
 
 // IsLost reports whether a recorded loss has been neither repaired nor acknowledged.

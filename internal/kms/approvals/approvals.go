@@ -17,10 +17,15 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/outage"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 
-const path = "/health/approvals"
+const (
+	path        = "/health/approvals"
+	rewindsPath = "/health/rewinds"
+)
 
 // Summary describes the approvals of a KMS.
 type Summary struct {
@@ -30,6 +35,8 @@ type Summary struct {
 	Revision string `json:"revision"`
 	// Backups is the kind of the health finding about the backups of a KMS that dials in, if there is one.
 	Backups string `json:"backups,omitempty"`
+	// Rewinds has those of the database. See [Reader.ReadRewinds].
+	Rewinds []outage.Rewind `json:"rewinds,omitempty"`
 }
 
 // WithSummary returns a handler that answers a Reader, and passes other requests on.
@@ -41,6 +48,17 @@ func WithSummary(keys *keyring.Keyring, other http.Handler) http.Handler {
 			http.Error(w, "the database is unavailable", http.StatusServiceUnavailable)
 		} else {
 			_ = json.NewEncoder(w).Encode(summary) // the appliance asks again
+		}
+	})
+}
+
+// WithRewinds returns a handler that answers [Reader.ReadRewinds] from memory, and passes other requests on.
+func WithRewinds(database *store.Store, other http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != rewindsPath {
+			other.ServeHTTP(w, r)
+		} else {
+			_ = json.NewEncoder(w).Encode(Summary{Rewinds: store.ListRewinds(database)}) // the appliance asks again
 		}
 	})
 }
@@ -72,7 +90,15 @@ type Reader struct {
 func NewReader(socket string) *Reader { return &Reader{transport: unixsock.Transport(socket)} }
 
 // Read fails unless the KMS runs on this machine or has reported recently.
-func (r *Reader) Read(ctx context.Context) (summary Summary, err error) {
+func (r *Reader) Read(ctx context.Context) (Summary, error) { return r.fetchSummary(ctx, path) }
+
+// ReadRewinds returns the rewinds of the KMS's database. It fails as Read does.
+func (r *Reader) ReadRewinds(ctx context.Context) ([]outage.Rewind, error) {
+	summary, err := r.fetchSummary(ctx, rewindsPath)
+	return summary.Rewinds, err
+}
+
+func (r *Reader) fetchSummary(ctx context.Context, path string) (summary Summary, err error) {
 	if last := r.reported.Load(); last != nil && time.Since(last.received) < reportLifetime {
 		return last.Summary, nil
 	}

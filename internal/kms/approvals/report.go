@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/rpc"
+	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -26,7 +27,7 @@ type report struct {
 }
 
 // SendReports sends the summary to an appliance regularly, until the context ends.
-func SendReports(ctx context.Context, keys *keyring.Keyring, checkBackups func() string, appliance door.Relay) {
+func SendReports(ctx context.Context, keys *keyring.Keyring, database *store.Store, checkBackups func() string, appliance door.Relay) {
 	client := rpc.Client{MaxResponseBytes: 1 << 10, Timeout: reportInterval, Send: func(r *http.Request) (*http.Response, error) {
 		r.Header.Set("Authorization", "Bearer "+appliance.Bearer)
 		return appliance.Client.Do(r)
@@ -38,7 +39,7 @@ func SendReports(ctx context.Context, keys *keyring.Keyring, checkBackups func()
 	}
 	for run.Sleep(ctx, reportInterval) {
 		if summary, err := summarize(ctx, keys); err == nil {
-			summary.Backups = checkBackups()
+			summary.Backups, summary.Rewinds = checkBackups(), store.ListRewinds(database)
 			// The relay connection logs an outage, and an older appliance lacks the route.
 			_ = client.Call(ctx, http.MethodPost, url, summary, nil)
 		}

@@ -31,11 +31,14 @@ func Apply(ctx context.Context, dir, domain string, database *store.Store) error
 	if _, err := os.Lstat(file); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err := database.Update(ctx, func(tx *store.Tx) error {
-		_, err := tx.Exec(putRestore, domain, store.Micros(time.Now()))
-		return err
-	}); err != nil {
+	if err := database.Update(ctx, func(tx *store.Tx) error { return Record(tx, domain) }); err != nil {
 		return err
 	}
 	return os.Remove(file)
+}
+
+// Record marks the database itself.
+func Record(tx *store.Tx, domain string) error {
+	_, err := tx.Exec(putRestore, domain, store.Micros(time.Now()))
+	return err
 }

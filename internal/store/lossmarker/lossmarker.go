@@ -41,15 +41,6 @@ func (m Marker) exists() bool {
 	return err == nil
 }
 
-// OpenStore is [Marker.Open] with [store.Open]. Store.Log must be set.
-func (m Marker) OpenStore(ctx context.Context) (db *store.Store, err error) {
-	err = m.Open(ctx, m.Store.Log, func() (err error) {
-		db, err = store.Open(ctx, m.Store)
-		return err
-	})
-	return db, err
-}
-
 // Open calls open, which may create the database, and then writes the marker. It only logs a marker that it
 // cannot write, because a full disk must not prevent the start.
 func (m Marker) Open(ctx context.Context, log *slog.Logger, open func() error) error {

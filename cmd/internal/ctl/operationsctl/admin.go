@@ -34,6 +34,8 @@ type Commands struct {
 	} `cmd:"" help:"Show the meeting history."`
 	Logs    recentLogs `cmd:"" help:"Show the recent log records of all nodes and their services."`
 	Storage storageUse `cmd:"" help:"Show the size of the database and the recordings, and the free disk space."`
+
+	AcknowledgeRewind acknowledgeRewind `cmd:"" help:"End the fault database_rewound on all nodes, once you have repeated the lost revocations and removals."`
 }
 
 // InstallationCommands are the commands of the features that only sotto has.
@@ -56,9 +58,10 @@ type (
 	adminTokensRevoke struct {
 		Name string `arg:"" help:"Name of the token."`
 	}
-	backupsStatus struct{}
-	backupsCreate struct{}
-	usageReport   struct {
+	acknowledgeRewind struct{}
+	backupsStatus     struct{}
+	backupsCreate     struct{}
+	usageReport       struct {
 		From string `help:"First day, in UTC (default: 29 days before the last)." placeholder:"YYYY-MM-DD"`
 		To   string `help:"Last day, in UTC (default: today)." placeholder:"YYYY-MM-DD"`
 		CSV  bool   `help:"Print CSV."`
@@ -147,4 +150,9 @@ func (v usageReport) Run(c *ctl.Client) error {
 				d.Calls, d.CallMinutes, d.Messages, d.ActiveUsers, d.TURNBytes)
 		}
 	})
+}
+
+// Run acknowledges the rewinds of all databases.
+func (acknowledgeRewind) Run(c *ctl.Client) error {
+	return c.Call(http.MethodPost, "/health/acknowledge-rewind", nil, nil, ctl.PrintLine("acknowledged; the fault ends on all nodes within seconds"))
 }

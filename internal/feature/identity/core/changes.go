@@ -10,6 +10,7 @@ import (
 var (
 	addNotice   = Domain.Query(`INSERT INTO id_notice (number, account, device, until) VALUES (?, ?, ?, ?)`)
 	dropNotices = Domain.Query(`DELETE FROM id_notice WHERE until <= ?`)
+	skipNotices = Domain.Query(`INSERT INTO id_counter (name, last) VALUES ('notice', ?) ON CONFLICT (name) DO UPDATE SET last = excluded.last`)
 )
 
 // PublishChange announces to token verifiers that a device was signed out; without a device, that an
@@ -21,6 +22,21 @@ func (s *Core) PublishChange(tx *store.Tx, account, device string) error {
 	}
 	s.published = true
 	_, err = tx.Exec(addNotice, number, account, device, store.Micros(s.Now().Add(TokenLifetime+time.Second)))
+	return err
+}
+
+// SkipLostChanges continues beyond any number that a verifier has seen before a rewind of the database, so
+// that it misses no later sign-out. It also makes verifiers read the policies and keys again.
+func SkipLostChanges(tx *store.Tx, now time.Time) error {
+	last, err := ReadLastChange(tx)
+	if err != nil {
+		return err
+	}
+	number := max(last+1, store.Micros(now))
+	if _, err := tx.Exec(skipNotices, number); err != nil {
+		return err
+	}
+	_, err = tx.Exec(addNotice, number, "", "", store.Micros(now.Add(TokenLifetime+time.Second)))
 	return err
 }
 

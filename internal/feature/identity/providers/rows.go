@@ -148,6 +148,14 @@ func (p providerRow) usesGroups() bool {
 	return len(p.settings.Mappings) > 0 || len(p.settings.AllowedGroups) > 0
 }
 
+var skipRevisions = core.Domain.Query(`UPDATE id_provider SET revision = ?`)
+
+// SkipLostRevisions keeps a connector from before a rewind of the database from matching later settings.
+func SkipLostRevisions(tx *store.Tx, now time.Time) error {
+	_, err := tx.Exec(skipRevisions, store.Micros(now))
+	return err
+}
+
 // connectorCache keeps a connector, and with it the provider's published keys, for each provider in
 // use.
 type connectorCache struct {

@@ -72,6 +72,9 @@ func (s *Feed) signIssuerDocument(ctx context.Context) (string, error) {
 			return err
 		}
 		out.Keys, out.Policies = keys.Valid, map[string]issuer.Policy{}
+		if out.Rewinds, err = store.ReadRewinds(tx); err != nil {
+			return err
+		}
 		all, err := core.ListOrganisations(tx)
 		if err != nil {
 			return err

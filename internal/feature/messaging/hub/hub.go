@@ -95,6 +95,13 @@ func (h *Hub) deliver(d delivery) {
 	}
 }
 
+// Resync tells all clients of this node to read their spaces again.
+func (h *Hub) Resync() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.requestResync()
+}
+
 func (h *Hub) requestResync() {
 	h.stats.Resyncs++
 	frame := encode(wire.Event{Type: wire.TypeResync})

@@ -3,7 +3,8 @@ import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
 import { hasPermission } from '../session';
 import {
-  Badge, Card, Details, Loaded, Notice, PageHeader, Stats, adminPermissions, api, definePage, formatBytes, formatDateTime, formatNumber, missing, pageLink, useQuery,
+  Badge, Button, Card, Details, Loaded, Notice, PageHeader, Stats, adminPermissions, api, confirmAction, definePage, formatBytes, formatDateTime, formatNumber,
+  missing, pageLink, useQuery,
 } from '../ui';
 import { translateFinding } from './findings';
 import { FindingText } from './findingtext';
@@ -43,6 +44,14 @@ function NodeCard({ node }: { node: NodeHealth }): VNode {
   );
 }
 
+function AcknowledgeRewind(): VNode {
+  const confirm = (): void => confirmAction({
+    title: t('kind.database_rewound'), message: t('acknowledgeText'), label: t('acknowledge'), danger: false,
+    run: () => api.post('/admin/v1/health/acknowledge-rewind'),
+  });
+  return <Button action="acknowledge-rewind" onClick={confirm}>{t('acknowledge')}</Button>;
+}
+
 function Overview({ health: { nodes, unreachable } }: { health: Admin['Health'] }): VNode {
   const alerts = nodes.flatMap(({ node, alerts: ofNode }) => ofNode.map((alert) => ({ node, ...alert }))).sort((a, b) => a.severity.localeCompare(b.severity));
   const ready = nodes.filter((node) => node.ready).length;
@@ -59,7 +68,7 @@ function Overview({ health: { nodes, unreachable } }: { health: Admin['Health'] 
         { label: t('alerts'), value: formatNumber(alerts.length), tone: alerts[0] && alertTone(alerts[0].severity) },
       ]} />
       <UnreachableNodes nodes={unreachable} />
-      <Card title={t('alerts')}>
+      <Card title={t('alerts')} actions={hasPermission('backups:write') && alerts.some(({ kind }) => kind === 'database_rewound') && <AcknowledgeRewind />}>
         {alerts.length === 0 && <Notice tone="good">{t('noAlerts')}</Notice>}
         {alerts.map(({ node, kind, severity, subject, message, remedy }) => (
           <Notice key={`${node} ${kind} ${subject} ${message}`} tone={alertTone(severity)}
