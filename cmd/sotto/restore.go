@@ -58,6 +58,7 @@ type restoreCommand struct {
 	restoreSealFlag
 	Kit           string `xor:"secret" required:"" type:"existingfile" placeholder:"FILE" help:"The recovery kit, or - for standard input. The configuration is restored too, and the systemd units are started."`
 	NoStart       bool   `help:"With --kit, do not enable and start the units."`
+	Trial         bool   `xor:"scope" help:"Make a copy that reaches no other server and makes no backups, in the new directory of --data (default for root: /var/lib/sotto-trial)."`
 	FilesOnly     bool   `xor:"scope" help:"Restore only missing files of messages and recordings. The appliance may be running."`
 	Node          string `xor:"scope" placeholder:"NAME" help:"Restore only the service keys, recordings and own SIP database of this cluster node."`
 	ExtractConfig string `xor:"scope" placeholder:"DIR" help:"Only write the configuration of the set into this new directory."`
@@ -74,6 +75,8 @@ func (c restoreCommand) Run(env environment) error {
 	switch err := r.ReadKit(c.Kit, env.In); {
 	case err != nil:
 		return err
+	case c.Trial:
+		return restoreTrial(ctx, r, c.location, env)
 	case c.ExtractConfig != "":
 		return backups.ExtractConfiguration(ctx, r, c.ExtractConfig, env.Out)
 	case c.Kit != "" && !c.FilesOnly && c.Node == "":

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"os/exec"
 	"runtime/debug"
 
 	"github.com/alecthomas/kong"
@@ -11,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -36,11 +38,22 @@ func (c ServeCommand) Run(env cli.Environment, plugins Plugins) error {
 	defer stop()
 	err := upgrade.Main(ctx, func(ctx context.Context, process *upgrade.Process) error {
 		return c.RunServer(env, func(opts daemon.Options) error {
+			if trial.NeedsConfinement(opts.DataDir) {
+				return serveTrial(ctx, opts.Config.Server)
+			}
 			return Run(ctx, Options{Options: opts, Plugins: plugins, CPUProfile: c.CPUProfile, Process: process})
 		})
 	})
 	if status, ok := errors.AsType[upgrade.ExitStatus](err); ok {
 		return cli.Failed{Code: int(status)}
+	}
+	return err
+}
+
+func serveTrial(ctx context.Context, cfg config.Server) error {
+	err := trial.Serve(ctx, cfg)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() { // the server has printed its error
+		return cli.Failed{Code: exit.ExitCode()}
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/control/settings"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 )
 
 // ConfigVariable names the configuration file of a command that is given none.
@@ -64,6 +65,9 @@ func (l Location) resolve(env Environment, report *config.Report) (config.Config
 		cfg.Server.DataDir = l.Data
 	}
 	dir, err := config.ResolveDataDir(cfg.Server.DataDir, env.Getenv, env.UID)
+	if err == nil {
+		err = trial.CheckConfig(cfg, dir)
+	}
 	return cfg, dir, err
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -51,6 +52,9 @@ type Process struct {
 // or when main or a task fails. Run then waits for the tasks, calls the functions of OnClose and
 // unlocks the directory.
 func Run(ctx context.Context, cfg Config, main func(context.Context, *Process) error) (err error) {
+	if dir := filepath.Join(cfg.Dir, ".."); trial.NeedsConfinement(dir) {
+		return fmt.Errorf("%s belongs to a trial copy: start it with `sotto serve --config %s`", cfg.Dir, trial.LocateConfig(dir))
+	}
 	ctx, stop := run.UntilSignal(ctx)
 	defer stop()
 	if err := seal.Harden(); err != nil {

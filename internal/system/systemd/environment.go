@@ -25,10 +25,11 @@ func AddEnvironment(configFile string, environ []string) []string {
 		return environ
 	}
 	text, _ := os.ReadFile(EnvironmentFile) // it is optional
-	return append(parseEnvironment(string(text)), environ...)
+	return append(ParseEnvironment(string(text)), environ...)
 }
 
-func parseEnvironment(text string) (environ []string) {
+// ParseEnvironment returns the SOTTO_ variables in the text of an environment file.
+func ParseEnvironment(text string) (environ []string) {
 	for _, m := range assignment().FindAllStringSubmatch(text, -1) {
 		if strings.HasPrefix(m[1], "SOTTO_") {
 			quoted, bare := quotedEscape().ReplaceAllString(m[3], "$1"), bareEscape().ReplaceAllString(strings.TrimSpace(m[4]), "$1")

@@ -32,7 +32,7 @@ const environmentSample = "# SOTTO_A=comment\n; SOTTO_A=comment\nHTTPS_PROXY=oth
 
 func TestParseEnvironment(t *testing.T) {
 	want := []string{"SOTTO_B=two words", "SOTTO_C=a\\b\nSOTTO_X=1", `SOTTO_D="a" $b \c`, "SOTTO_E=onetwo", "SOTTO_F=", `SOTTO_G=["a"]`}
-	if diff := cmp.Diff(want, parseEnvironment(environmentSample)); diff != "" {
+	if diff := cmp.Diff(want, ParseEnvironment(environmentSample)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
@@ -40,7 +40,7 @@ func TestParseEnvironment(t *testing.T) {
 func FuzzParseEnvironment(f *testing.F) {
 	f.Add(environmentSample)
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, variable := range parseEnvironment(text) {
+		for _, variable := range ParseEnvironment(text) {
 			if name, _, ok := strings.Cut(variable, "="); !ok || !strings.HasPrefix(name, "SOTTO_") || !strings.Contains(text, name) {
 				t.Errorf("got %q", variable)
 			}
