@@ -16,6 +16,26 @@ before(async () => {
 
 after(() => lab?.stop())
 
+test('health offers to acknowledge a rewind', options, async (t) => {
+  const alert = {
+    kind: 'database_rewound', severity: 'critical', subject: 'kms',
+    message: 'its data went back to 2026-03-01T12:00:00Z, and changes from then until 2026-03-01T13:00:00Z are lost',
+    remedy: 'repeat the revocations and removals of that period, and then run `sotto ctl acknowledge-rewind`',
+  }
+  await ui.page.route('**/admin/v1/health', async (route) => {
+    const json = await (await route.fetch()).json()
+    json.nodes[0].alerts = [alert]
+    await route.fulfill({ json })
+  })
+  t.after(() => ui.page.unrouteAll({ behavior: 'wait' }))
+  await ui.open('health')
+  await ui.action('acknowledge-rewind').waitFor()
+  await ui.review('health-rewind')
+  await ui.press(ui.action('acknowledge-rewind'))
+  const [response] = await Promise.all([ui.page.waitForResponse('**/acknowledge-rewind'), ui.confirm()])
+  assert.equal(response.status(), 204)
+})
+
 test('the Health page and the setup guide show the same findings', options, async () => {
   for (const page of ['health', 'setup']) {
     await ui.open(page)
