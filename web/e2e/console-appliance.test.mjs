@@ -154,7 +154,7 @@ test('a viewer token gets read-only pages until it is revoked (AD1)', options, a
   await ui.review('admin-tokens')
 
   const viewer = await lab.signInWithToken(token)
-  assert.deepEqual(await viewer.page.locator('.sidebar a').allInnerTexts(), ['Health', 'Usage', 'Storage', 'Setup guide', 'Live meetings', 'TURN allocations', 'Nodes', 'Updates', 'Backups'])
+  assert.deepEqual(await viewer.page.locator('.sidebar a').allTextContents(), ['Health', 'Usage', 'Storage', 'Setup guide', 'Live meetings', 'TURN allocations', 'Backups', 'Updates'])
   await viewer.open('backups')
   await viewer.see('.page-header', 'Read-only')
   assert.equal(await viewer.action('back-up').count(), 0)

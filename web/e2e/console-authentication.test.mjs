@@ -72,7 +72,7 @@ test('the console manages authentication', { timeout: 600_000 }, async (t) => {
   t.after(() => lab.stop())
   const ui = await lab.signIn()
   const findUser = async (name) => (await lab.identity('GET', `/v1/users?search=${name}`)).users[0]
-  const openAdvanced = () => ui.press(ui.page.locator('summary'))
+  const openAdvanced = () => ui.press(ui.page.locator(':is(main, dialog) summary'))
   const sales = await lab.identity('POST', '/v1/groups', { name: 'Sales' })
 
   await t.test('a CSV file in Shift_JIS is checked, and then imported', async () => {

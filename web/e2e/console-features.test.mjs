@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { ConsoleLab, administrator } from './console.mjs'
 import { until } from './lab.mjs'
-import { closeDialog, play } from './library.mjs'
+import { closeDialog, play, writePart } from './library.mjs'
 import { Device } from './messaging.mjs'
 import { dialIn } from './phone.mjs'
 import { needsTool } from './require.mjs'
@@ -27,12 +27,15 @@ before(async () => {
 after(() => lab?.stop())
 
 async function turnOn(feature, key) {
-  await ui.open(`settings-${feature}`)
+  await ui.navigate('features')
+  await ui.press(await ui.see(`main a[href="#/settings-${feature}"]`))
   await ui.saveSettings({ [key]: true })
   await ui.press('give-consent')
   await ui.confirm({ credential })
   await ui.see('[data-approval] .badge.good')
   await ui.review(`${feature}-on`)
+  await ui.navigate('features')
+  await ui.navigate(`settings-${feature}`)
 }
 
 const awaitProtection = (protection) => alice.page.waitForSelector(`.lock[data-protection=${protection}]`, { state: 'attached' })
@@ -81,6 +84,23 @@ test('a telephone calls the meeting, which continued while SIP was turned on', {
   await awaitProtection('connector')
   await until('the host hears the caller', async () => await sumStats('inbound-rtp', 'totalAudioEnergy') > 0.01)
   assert.equal(await readParticipant(), participant)
-  await ui.press(await ui.see('nav a', 'Active calls'))
+  await ui.navigate('calls')
   await ui.row('4155550123')
+})
+
+test('shorter retention periods count the recordings and meetings that they delete', { ...options, skip: needsTool('ffmpeg') }, async () => {
+  const listRecordings = async () => (await lab.admin('GET', '/admin/v1/recordings')).recordings
+  const [{ room }] = await listRecordings()
+  for (const days of [3, 4]) writePart(lab.server, room, { started: new Date(Date.now() - days * 86_400_000) })
+  await ui.navigate('settings-recording')
+  await ui.fill({ 'recording.keep_days': 1 })
+  await ui.press('submit')
+  await ui.see('dialog[open]', 'Recordings older than one day: 2')
+  assert.equal((await listRecordings()).length, 3)
+  await ui.confirm()
+  await until('the old recordings are deleted', async () => (await listRecordings()).length === 1)
+  await ui.navigate('quality-data')
+  await ui.fill({ 'history.keep_days': 0 })
+  await ui.press('submit')
+  await ui.see('dialog[open]', 'Past meetings: 1')
 })

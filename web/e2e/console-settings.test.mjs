@@ -1,6 +1,6 @@
 // The Settings pages, and the console at the public name.
 import assert from 'node:assert/strict'
-import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { chmodSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
@@ -81,6 +81,30 @@ test('single sign-on returns to the console at the public name', options, async 
   assert.ok(await (await sam.see('[name="turn.enabled"]')).isDisabled(), 'a security officer only reads')
 })
 
+test('the navigation fits the window, and omits the features that are off', options, async () => {
+  await ui.navigate('features')
+  await ui.row(/SIP gateway\s*Off/)
+  assert.deepEqual(await ui.page.locator('.sidebar a[href^="#/settings-"]').allTextContents(), ['Backup schedule'])
+  assert.ok(await ui.page.locator('.sidebar nav').evaluate((nav) => nav.scrollHeight <= nav.clientHeight))
+  await ui.review('features')
+})
+
+test('a shorter retention period is not saved without a confirmation', options, async () => {
+  for (const [id, key, text] of [
+    ['settings-recording', 'recording.keep_days', 'Recordings older than 8 days: 0'], ['settings-backups', 'backup.keep_days', 'Backup sets older than 8 days: 0'],
+    ['quality-data', 'history.keep_days', 'Past meetings older than 8 days: 0'], ['settings-sip', 'sip.cdr_keep_days', 'Call records older than 8 days: cannot be counted'],
+  ]) {
+    await ui.open(id)
+    await ui.fill({ [key]: 8 })
+    await ui.page.keyboard.press('Enter')
+    await ui.see('dialog[open]', text)
+    if (id === 'settings-recording') await ui.review('settings-deletion')
+    await ui.press('cancel')
+  }
+  await ui.open('features')
+  assert.equal((await lab.admin('GET', '/admin/v1/settings')).revision, 0)
+})
+
 test('the file wins, and an unusable value is refused at its field', options, async () => {
   await ui.open('settings-sip')
   await ui.see('[data-setting="sip.max_calls"]:disabled', `${lab.server.config} sets sip.max_calls`)
@@ -111,6 +135,14 @@ test('backups and streaming are turned on from a phone', options, async () => {
   await ui.review('settings-backups')
   await ui.open('backups')
   await ui.row(/Key service.*OK/)
+
+  writeFileSync(join(backups, 'core', readdirSync(join(backups, 'core')).find((name) => name.endsWith('.age')).replace(/\d{4}/, '2020')), '')
+  await ui.open('settings-backups')
+  await ui.fill({ 'backup.keep_days': 8 })
+  await ui.press('submit')
+  await ui.see('dialog[open]', 'Backup sets older than 8 days: 1')
+  await ui.confirm()
+  assert.match(await lab.run('ctl', 'settings'), /backup.keep_days +console +8/)
 
   await ui.open('settings-streaming')
   await ui.press('add-destination')

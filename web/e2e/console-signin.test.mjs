@@ -159,7 +159,7 @@ test('an admin token works on a phone, and is forgotten when idle', options, asy
   await phone.enterToken(lab.server.token)
   await phone.press(await phone.see('.navigation-toggle'))
   assert.equal(await phone.page.locator('.sidebar a[href="#/users"]').count(), 0)
-  await phone.press(phone.page.locator('.sidebar a[href="#/audit"]'))
+  await phone.navigate('audit')
   await phone.row('Refused')
   await phone.review('phone')
 

@@ -142,6 +142,15 @@ export class ConsolePage {
     await this.see(`main[data-page="${id}"] h1`)
   }
 
+  /** Goes to a page through the navigation, by keyboard. */
+  async navigate(id) {
+    const link = `a[href="#/${id}"]`
+    const section = await this.see(`.sidebar details:has(${link})`)
+    if (!(await section.evaluate(({ open }) => open))) await this.press(section.locator('summary'))
+    await this.press(section.locator(link))
+    await this.see(`main[data-page="${id}"] h1`)
+  }
+
   /** Waits for an element with a text, and returns its locator. */
   async see(selector, text) {
     const found = this.page.locator(selector, { hasText: text }).first()

@@ -47,7 +47,7 @@ test('users sign in with the password of a pinned directory', { timeout: 300_000
   await ui.see('.findings li', fingerprint)
   await ui.review('directory-fingerprint')
   await closeDialog(ui)
-  await ui.press(ui.page.locator('summary'))
+  await ui.press(ui.page.locator(':is(main, dialog) summary'))
   await submitForm(ui, { pinnedCertificates: fingerprint })
   await ui.press('sync')
   await ui.row(dana.email)

@@ -30,7 +30,9 @@ test('the console of sotto-edge offers only pages that work', { timeout }, async
   const failed = []
   ui.page.on('response', (response) => response.status() >= 400 && failed.push(response.url()))
   const pages = await ui.page.locator('nav a').evaluateAll((links) => links.map((a) => a.hash.slice(2)))
-  assert.deepEqual(pages.filter((id) => /settings-|backups|updates/.test(id)), ['settings-turn'])
+  await ui.open('features')
+  pages.push(...await ui.page.locator('main a').evaluateAll((links) => links.map((a) => a.hash.slice(2))))
+  assert.deepEqual([...new Set(pages)].filter((id) => /settings-|backups|updates/.test(id)), ['settings-turn'])
   for (const id of pages) await ui.open(id)
   await ui.page.waitForLoadState('networkidle')
   assert.deepEqual(failed, [])

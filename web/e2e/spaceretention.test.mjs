@@ -31,6 +31,9 @@ test('a moderator shortens the retention period of a space', { timeout: 240_000,
 
   const ui = await lab.signIn()
   await ui.open('retention')
+  await submitForm(ui, { days: 7 })
+  await ui.see('dialog[open]', /legal hold: 1\D/)
+  await ui.press('cancel')
   await submitForm(ui, { shorter: true, minDays: 7 })
   await ui.confirm()
   await ui.review('space-retention')
@@ -40,7 +43,7 @@ test('a moderator shortens the retention period of a space', { timeout: 240_000,
   await alice.page.fill('[name=days]', '7')
   await inspectScreen(alice, 'retention-dialog')
   await alice.click('submit')
-  await alice.see('[data-dialog=confirm]', 'older than 7 days')
+  await alice.see('[data-dialog=confirm]', /older than 7 days.*affected now: 1\./)
   assert.doesNotMatch(await lab.run('ctl', 'messaging', 'spaces'), /custom/)
   await alice.click('confirm')
   await bob.see('[data-retention=banner]', /7 日後.*Alice Moreau/)

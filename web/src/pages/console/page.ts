@@ -4,7 +4,7 @@ import type { FunctionComponent } from 'preact';
 import type { Principal } from './session';
 
 /** The sections of the navigation, in their order. */
-export const sections = ['overview', 'media', 'telephony', 'accounts', 'authentication', 'messaging', 'keys', 'settings', 'system'] as const;
+export const sections = ['overview', 'media', 'telephony', 'messaging', 'accounts', 'authentication', 'compliance', 'keys', 'backups', 'logs', 'system'] as const;
 
 export type Access = 'none' | 'read' | 'write';
 
@@ -19,6 +19,8 @@ export interface Page {
   readonly section: (typeof sections)[number];
   /** The position in the section, lowest first. */
   readonly order: number;
+  /** While this feature is off, the navigation omits the page. Its URL still works. */
+  readonly feature?: string | undefined;
   readonly title: () => string;
   /** Hides the page or its write controls. This is a convenience: the servers enforce the roles. */
   readonly access: (principal: Principal) => Access;

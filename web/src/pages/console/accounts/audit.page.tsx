@@ -49,5 +49,5 @@ function AccountAudit(): VNode {
 }
 
 export default definePage({
-  id: 'account-audit', section: 'accounts', order: 60, title: () => t('title'), component: AccountAudit, access: accountRoles({ write: ['security', 'compliance', 'operator'] }),
+  id: 'account-audit', section: 'logs', order: 20, title: () => t('title'), component: AccountAudit, access: accountRoles({ write: ['security', 'compliance', 'operator'] }),
 });

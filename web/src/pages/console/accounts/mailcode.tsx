@@ -14,7 +14,11 @@ type Settings = Identity['MailSettings'];
 
 export const languageOptions = (['en', 'ja'] as const).map((code) => [code, languages[code]] as const);
 
-export const useMailSettings = (): Settings | undefined => useQuery(() => api.get('/v1/mail')).data?.settings;
+/** Returns the settings if codes can be mailed. */
+export function useMailSettings(): Settings | undefined {
+  const { data } = useQuery(() => api.get('/v1/mail'));
+  return data?.alertsOnly ? undefined : data?.settings;
+}
 
 /** The service refuses to mail a code for these roles. */
 export const isMailable = (roles: readonly string[]): boolean => !roles.some((role) => ['security', 'compliance', 'operator'].includes(role));

@@ -86,6 +86,6 @@ function ApplicationKeys(): VNode {
 }
 
 export default definePage({
-  id: 'application-keys', section: 'system', order: 42, title: () => t('title'), component: ApplicationKeys,
+  id: 'application-keys', section: 'authentication', order: 70, title: () => t('title'), component: ApplicationKeys,
   access: adminPermissions({ read: 'tokens:read', write: 'tokens:revoke' }),
 });

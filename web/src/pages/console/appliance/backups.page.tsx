@@ -100,6 +100,6 @@ function Backups(): VNode {
 }
 
 export default definePage({
-  id: 'backups', section: 'system', order: 20, title: () => t('title'), component: Backups,
+  id: 'backups', section: 'backups', order: 10, title: () => t('title'), component: Backups,
   access: unlessEdge(adminPermissions({ read: 'status:read', write: 'backups:write' })),
 });

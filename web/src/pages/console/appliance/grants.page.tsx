@@ -123,6 +123,6 @@ function Grants(): VNode {
 }
 
 export default definePage({
-  id: 'grants', section: 'system', order: 39, title: () => t('title'), component: Grants,
+  id: 'grants', section: 'authentication', order: 50, title: () => t('title'), component: Grants,
   access: adminPermissions({ read: 'tokens:read', write: 'tokens:revoke' }),
 });

@@ -95,6 +95,6 @@ function Nodes(): VNode {
 }
 
 export default definePage({
-  id: 'nodes', section: 'system', order: 10, title: () => t('title'), component: Nodes,
+  id: 'nodes', section: 'system', order: 10, feature: 'cluster', title: () => t('title'), component: Nodes,
   access: adminPermissions({ read: 'status:read', write: 'nodes:write' }),
 });

@@ -71,6 +71,6 @@ function Tokens(): VNode {
 }
 
 export default definePage({
-  id: 'admin-tokens', section: 'system', order: 40, title: () => t('title'), component: Tokens,
+  id: 'admin-tokens', section: 'authentication', order: 60, title: () => t('title'), component: Tokens,
   access: adminPermissions({ read: 'tokens:read', write: 'tokens:revoke' }),
 });

@@ -103,4 +103,4 @@ function Audit(): VNode {
   );
 }
 
-export default definePage({ id: 'audit', section: 'system', order: 50, title: () => t('title'), component: Audit, access: adminPermissions({ read: 'audit:read' }) });
+export default definePage({ id: 'audit', section: 'logs', order: 10, title: () => t('title'), component: Audit, access: adminPermissions({ read: 'audit:read' }) });

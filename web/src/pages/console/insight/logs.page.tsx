@@ -43,4 +43,4 @@ function Logs(): VNode {
   );
 }
 
-export default definePage({ id: 'logs', section: 'system', order: 45, title: () => t('title'), component: Logs, access: adminPermissions({ read: 'logs:read' }) });
+export default definePage({ id: 'logs', section: 'logs', order: 40, title: () => t('title'), component: Logs, access: adminPermissions({ read: 'logs:read' }) });

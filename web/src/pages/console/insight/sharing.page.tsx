@@ -29,4 +29,4 @@ function Sharing(): VNode {
   );
 }
 
-export default definePage({ id: 'quality-data', section: 'settings', order: 80, title: () => t('title'), component: Sharing, access: settingsAccess });
+export default definePage({ id: 'quality-data', section: 'media', order: 17, title: () => t('title'), component: Sharing, access: settingsAccess });

@@ -75,6 +75,6 @@ function KeyAudit(): VNode {
 }
 
 export default definePage({
-  id: 'key-audit', section: 'keys', order: 40, title: () => t('title'), component: KeyAudit,
+  id: 'key-audit', section: 'logs', order: 30, title: () => t('title'), component: KeyAudit,
   access: (principal) => (principal.features.includes('kms') ? auditors(principal) : 'none'),
 });

@@ -82,4 +82,4 @@ function Providers(): VNode {
   );
 }
 
-export default definePage({ id: 'dlp-providers', section: 'keys', order: 25, title: () => t('title'), access: keyAccess, component: Providers });
+export default definePage({ id: 'dlp-providers', section: 'compliance', order: 70, feature: 'content', title: () => t('title'), access: keyAccess, component: Providers });

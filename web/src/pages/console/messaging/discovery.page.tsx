@@ -77,4 +77,4 @@ function Discovery({ parameters: [space = ''] }: PageProps): VNode {
   );
 }
 
-export default definePage({ id: 'ediscovery', section: 'messaging', order: 50, title: () => t('title'), access: complianceAccess, component: Discovery });
+export default definePage({ id: 'ediscovery', section: 'compliance', order: 50, feature: 'content', title: () => t('title'), access: complianceAccess, component: Discovery });

@@ -92,4 +92,4 @@ function Holds(): VNode {
   );
 }
 
-export default definePage({ id: 'holds', section: 'messaging', order: 40, title: () => t('title'), access: complianceAccess, component: Holds });
+export default definePage({ id: 'holds', section: 'compliance', order: 40, title: () => t('title'), access: complianceAccess, component: Holds });

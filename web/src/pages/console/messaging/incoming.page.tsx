@@ -44,4 +44,4 @@ function IncomingWebhooks(): VNode {
   );
 }
 
-export default definePage({ id: 'incoming-webhooks', section: 'messaging', order: 27, title: () => t('title'), access, component: IncomingWebhooks });
+export default definePage({ id: 'incoming-webhooks', section: 'messaging', order: 40, feature: 'inbound', title: () => t('title'), access, component: IncomingWebhooks });

@@ -46,4 +46,4 @@ function Monitoring(): VNode {
   );
 }
 
-export default definePage({ id: 'dlp', section: 'messaging', order: 60, title: () => t('title'), access: complianceAccess, component: Monitoring });
+export default definePage({ id: 'dlp', section: 'compliance', order: 60, feature: 'content', title: () => t('title'), access: complianceAccess, component: Monitoring });

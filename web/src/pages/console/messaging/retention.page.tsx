@@ -11,13 +11,19 @@ import { settingsAccess } from './access';
 const shared = consoleText('accounts/shared');
 const t = consoleText('messaging/retention');
 
+/** Asks before new settings are saved, and says how many messages they delete. */
+async function confirmLoss(query: { days?: number; minDays?: number; maxDays?: number }, title: string, text: string, run: () => Promise<void>): Promise<void> {
+  const { messages } = await api.get('/admin/v1/messaging/retention-preview', { query });
+  confirmAction({ title, message: <p><strong>{t('loss', { count: formatNumber(messages) })}</strong><br />{text}</p>, label: common('save'), run });
+}
+
 function PeriodForm({ days: stored }: { days: number }): VNode {
   const form = useForm({ expires: stored > 0, days: stored || 3650 });
   const days = form.values.expires ? form.values.days : 0;
   const save = (): Promise<void> => announceSaved(api.put('/admin/v1/messaging/settings/retention', { body: { days } }));
   const submit = (): unknown => {
     const isShorter = days > 0 && (stored === 0 || days < stored);
-    return isShorter ? confirmAction({ title: t('shortenTitle'), message: t('shortenMessage', { days: formatNumber(days) }), label: common('save'), run: save }) : save();
+    return isShorter ? confirmLoss({ days }, t('shortenTitle'), t('shortenMessage', { days: formatNumber(days) }), save) : save();
   };
   return (
     <Form write onSubmit={submit}>
@@ -33,7 +39,7 @@ function LimitsForm(stored: { minDays: number; maxDays: number }): VNode {
   const body = { minDays: shorter ? minDays : 0, maxDays: longer ? maxDays : 0 };
   const run = (): Promise<void> => announceSaved(api.put('/admin/v1/messaging/settings/space-retention', { body }));
   return (
-    <Form write onSubmit={() => confirmAction({ title: t('limitsTitle'), message: t('limitsMessage'), label: common('save'), run })}>
+    <Form write onSubmit={() => confirmLoss(body, t('limitsTitle'), t('limitsMessage'), run)}>
       <Checkbox label={t('shorter')} {...form.bind('shorter')} />
       {shorter && <NumberField label={t('minDays')} min={1} max={36500} required {...form.bind('minDays')} />}
       <Checkbox label={t('longer')} {...form.bind('longer')} />
@@ -79,4 +85,4 @@ function Retention(): VNode {
   );
 }
 
-export default definePage({ id: 'retention', section: 'messaging', order: 20, title: () => t('title'), access: settingsAccess, component: Retention });
+export default definePage({ id: 'retention', section: 'compliance', order: 20, title: () => t('title'), access: settingsAccess, component: Retention });

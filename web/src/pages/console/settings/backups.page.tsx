@@ -19,7 +19,7 @@ function Destinations({ name, label, help, value, choices, onChange }: ListProps
 }
 
 export default defineFeaturePage({
-  id: 'settings-backups', name: 'backups', order: 50,
+  id: 'settings-backups', name: 'backups', section: 'backups', order: 20,
   listFields: () => [
     defineField('backup.to', { list: Destinations }), defineField('backup.bucket_credentials'), defineField('backup.recordings'),
     defineField('backup.every_hours'), defineField('backup.full_hours'), defineField('backup.keep_days'),

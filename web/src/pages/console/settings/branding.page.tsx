@@ -60,4 +60,4 @@ function Branding(): VNode {
   );
 }
 
-export default definePage({ id: 'branding', section: 'settings', order: 80, title: () => t('title'), access: administrators, component: Branding });
+export default definePage({ id: 'branding', section: 'accounts', order: 80, title: () => t('title'), access: administrators, component: Branding });

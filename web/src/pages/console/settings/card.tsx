@@ -4,7 +4,8 @@ import './settings.css';
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { consoleText } from '../../../ui/text/console';
-import { ApiError, Button, Card, Form, Loaded, Notice, confirmAction, showToast, useQuery } from '../ui';
+import type { Admin } from '../api/schema';
+import { ApiError, Button, Card, Form, Loaded, Notice, api, confirmAction, formatNumber, showToast, useQuery } from '../ui';
 import { Problem, SettingControl } from './field';
 import type { SettingField } from './field';
 import { describeProblem } from './problems';
@@ -33,6 +34,11 @@ function NodeNotices({ list: { nodes, unreachable }, onRetry }: { list: SettingL
       {unreachable.length > 0 && <Notice tone="warning">{t('unreachable', { nodes: unreachable.join(', ') })}</Notice>}
     </>
   );
+}
+
+function describeDeletion({ key, days, count }: Admin['Deletion']): VNode {
+  const values = { items: t.value('items', key), days: formatNumber(days), count: count < 0 ? t('deletion.unknown') : formatNumber(count) };
+  return <p key={key}><strong>{t(days === 0 ? 'deletion.all' : days === 1 ? 'deletion.day' : 'deletion.days', values)}</strong><br />{t.value('effect', key)}</p>;
 }
 
 function trimValue(value: unknown): unknown {
@@ -67,8 +73,14 @@ export function SettingsCard({ title, description, fields, above }: Props): VNod
       setSaving(false);
     }
   };
-  const submit = (list: SettingList): Promise<void> =>
-    save(list, Object.fromEntries(Object.entries(edits).map(([key, value]) => [key, trimValue(value)])));
+  const submit = async (list: SettingList): Promise<void> => {
+    const values = Object.fromEntries(Object.entries(edits).map(([key, value]) => [key, trimValue(value)]));
+    const run = (): Promise<void> => save(list, values);
+    if (!Object.keys(values).some((key) => key.endsWith('keep_days'))) return run();
+    const { deletions } = await api.post('/admin/v1/settings/preview', { body: { values } });
+    if (deletions.length === 0) return run();
+    return confirmAction({ name: 'deletion', title: t('deletion.title'), message: deletions.map(describeDeletion), label: t('deletion.confirm'), run });
+  };
   const renderField = (list: SettingList, field: SettingField): VNode | undefined => {
     const setting = list.settings.find(({ key }) => key === field.key);
     return setting && (

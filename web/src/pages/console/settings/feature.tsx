@@ -19,15 +19,13 @@ export function defineField(key: LabeledKey<Parameters<typeof t>[0]>, more: Part
   return { key, label: t(`label.${key}`), hint: t.has(`hint.${key}`) ? t.value('hint', key) : undefined, ...more };
 }
 
-interface Feature {
-  readonly id: string;
+interface Feature extends Pick<Page, 'id' | 'section' | 'order' | 'feature'> {
   readonly name: 'search' | 'inbound' | 'recording' | 'sip' | 'turn' | 'streaming' | 'captions' | 'backups';
-  readonly order: number;
   readonly listFields: () => readonly SettingField[];
   readonly above?: (list: SettingList) => ComponentChildren;
 }
 
-export function defineFeaturePage({ id, name, order, listFields, above }: Feature): Page {
+export function defineFeaturePage({ name, listFields, above, ...placement }: Feature): Page {
   const title = (): string => t(`title.${name}`);
   const component = (): VNode => (
     <>
@@ -35,5 +33,5 @@ export function defineFeaturePage({ id, name, order, listFields, above }: Featur
       <SettingsCard title={t('settings')} description={t('effect')} fields={listFields()} above={above} />
     </>
   );
-  return definePage({ id, section: 'settings', order, title, component, access: name === 'turn' ? settingsAccess : unlessEdge(settingsAccess) });
+  return definePage({ ...placement, title, component, access: name === 'turn' ? settingsAccess : unlessEdge(settingsAccess) });
 }

@@ -114,4 +114,4 @@ function Mail(): VNode {
   );
 }
 
-export default definePage({ id: 'mail', section: 'settings', order: 70, title: () => t('title'), access: accountRoles({ write: ['admin', 'operator'] }), component: Mail });
+export default definePage({ id: 'mail', section: 'system', order: 20, title: () => t('title'), access: accountRoles({ write: ['admin', 'operator'] }), component: Mail });

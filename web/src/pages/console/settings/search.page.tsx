@@ -12,7 +12,7 @@ function RunningNotice(): VNode | null {
 }
 
 export default defineFeaturePage({
-  id: 'settings-search', name: 'search', order: 5,
+  id: 'settings-search', name: 'search', section: 'messaging', order: 50, feature: 'content',
   listFields: () => [defineField('messaging.content_services')],
   above: (list) => <><ServiceApproval service="search" />{!isOn(list, 'messaging.content_services') && <RunningNotice />}</>,
 });

@@ -5,7 +5,7 @@ import { isOn } from './store';
 const narrow = { narrow: true };
 
 export default defineFeaturePage({
-  id: 'settings-sip', name: 'sip', order: 20,
+  id: 'settings-sip', name: 'sip', section: 'telephony', order: 50, feature: 'sip',
   listFields: () => [
     defineField('sip.enabled'), defineField('sip.direct_dial'), defineField('sip.listen', narrow), defineField('sip.tls_listen', narrow),
     defineField('sip.domain', narrow), defineField('sip.public_address', narrow), defineField('sip.first_port'), defineField('sip.last_port'),

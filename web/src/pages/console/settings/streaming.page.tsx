@@ -37,7 +37,7 @@ function Destinations({ label, help, value, choices, onChange }: ListProps): VNo
 }
 
 export default defineFeaturePage({
-  id: 'settings-streaming', name: 'streaming', order: 40,
+  id: 'settings-streaming', name: 'streaming', section: 'media', order: 40, feature: 'streaming',
   listFields: () => [
     defineField('streaming.destinations', { list: Destinations }), defineField('streaming.ingest_listen'),
     defineField('streaming.max_streams'), defineField('streaming.max_encoders'),

@@ -4,7 +4,7 @@ const narrow = { narrow: true };
 const megabits = { unit: 125_000 };
 
 export default defineFeaturePage({
-  id: 'settings-turn', name: 'turn', order: 30,
+  id: 'settings-turn', name: 'turn', section: 'media', order: 35, feature: 'turn',
   listFields: () => [
     defineField('turn.enabled'), defineField('turn.shared_ports'), defineField('turn.listen', narrow), defineField('turn.tls_listen', narrow),
     defineField('turn.first_port'), defineField('turn.last_port'), defineField('turn.allocations'), defineField('turn.user_allocations'),

@@ -36,16 +36,21 @@ function IdleWarning(): VNode | null {
   return warnings.some(Boolean) ? <div class="idle-warning" role="alert">{t('idleWarning')}</div> : null;
 }
 
-function Navigation({ visible, current }: { visible: readonly Page[]; current: Page | undefined }): VNode {
+/** Shows the sections, with that of the current page expanded. */
+function Navigation({ listed, current }: { listed: readonly Page[]; current: Page | undefined }): VNode {
+  const nav = useRef<HTMLElement>(null);
+  useLayoutEffect(() => {
+    for (const section of nav.current?.querySelectorAll('details') ?? []) section.open = section.querySelector('[aria-current]') !== null;
+  }, [current]);
   return (
-    <nav aria-label={t('navigation')}>
-      {sections.filter((section) => visible.some((page) => page.section === section)).map((section) => (
-        <div key={section} role="group" aria-labelledby={`section-${section}`}>
-          <div class="section" id={`section-${section}`}>{t(`section.${section}`)}</div>
-          {visible.filter((page) => page.section === section).map((page) => (
+    <nav ref={nav} aria-label={t('navigation')}>
+      {sections.filter((section) => listed.some((page) => page.section === section)).map((section) => (
+        <details key={section}>
+          <summary>{t(`section.${section}`)}</summary>
+          {listed.filter((page) => page.section === section).map((page) => (
             <a key={page.id} href={pageLink(page.id)} aria-current={page === current ? 'page' : undefined}>{page.title()}</a>
           ))}
-        </div>
+        </details>
       ))}
     </nav>
   );
@@ -63,6 +68,7 @@ function Workspace({ user }: { user: Principal }): VNode {
   const main = useRef<HTMLElement>(null);
   const visible = pages.filter((page) => page.access(user) !== 'none');
   const page = id ? visible.find((candidate) => candidate.id === id) : visible[0];
+  const listed = visible.filter((candidate) => candidate === page || !candidate.feature || user.features.includes(candidate.feature));
   const location = pageLink(id ?? '', ...parameters);
   const title = page?.title() ?? t('unavailable');
 
@@ -86,7 +92,7 @@ function Workspace({ user }: { user: Principal }): VNode {
         <Button small action="sign-out" onClick={() => void signOut()}>{t('signOut')}</Button>
       </header>
       <IdleWarning />
-      <div class={`sidebar ${menuOpen ? 'open' : ''}`}><Navigation visible={visible} current={page} /></div>
+      <div class={`sidebar ${menuOpen ? 'open' : ''}`}><Navigation listed={listed} current={page} /></div>
       <WriteAccess.Provider value={page?.access(user) === 'write'}>
         <main ref={main} tabIndex={-1} data-page={page?.id}>
           {page ? <PageBoundary key={location} page={page} parameters={parameters} /> : <EmptyState title={title}>{t('unavailableHint')}</EmptyState>}

@@ -15,5 +15,5 @@ function Profile(): VNode {
 }
 
 export default definePage({
-  id: 'profile', section: 'system', order: 90, title: () => t('profile'), component: Profile, access: ({ kind }) => (kind === 'account' ? 'write' : 'none'),
+  id: 'profile', section: 'authentication', order: 90, title: () => t('profile'), component: Profile, access: ({ kind }) => (kind === 'account' ? 'write' : 'none'),
 });

@@ -64,9 +64,12 @@ function RetentionDialog({ space, current }: { space: Space; current: wire.Reten
   const savePeriod = (confirmDeletion: boolean): Promise<void> =>
     messaging.client.services.transport.call('PUT', `/spaces/${space.id}/settings/retention`, { days, confirmDeletion });
   // The appliance decides whether the period becomes shorter, because it may have changed meanwhile.
-  const submit = (): Promise<void> => savePeriod(false).catch((e: unknown) => {
+  const submit = (): Promise<void> => savePeriod(false).catch(async (e: unknown) => {
     if (!hasCode(e, 'conflict')) throw e;
-    const message = r('shorten.text', { period: formatDays(days || defaultDays) });
+    // A node that has not been upgraded cannot count.
+    const loss = await messaging.client.services.transport.call<{ messages: number }>('GET', `/spaces/${space.id}/settings/retention/preview?days=${days}`).catch(() => null);
+    const text = r('shorten.text', { period: formatDays(days || defaultDays) });
+    const message = loss ? r('shorten.count', { text, count: loss.messages.toLocaleString(language()) }) : text;
     confirmRemoval(messaging, { title: r('shorten.title'), message, label: r('shorten'), run: () => savePeriod(true) });
   });
   const range = r('range', { min: formatDays(minDays), max: formatDays(maxDays) });

@@ -17,5 +17,6 @@ export default {
   help: 'The period also applies to existing messages, including pinned ones. All members see the change. A legal hold takes precedence.',
   shorten: 'Shorten and delete',
   'shorten.title': 'Shorten the retention period?',
+  'shorten.count': '{text} Messages affected now: {count}.',
   'shorten.text': 'Messages and files older than {period} are deleted for all members within an hour. This cannot be undone.',
 };

@@ -2,7 +2,7 @@ export default {
   title: 'Backups',
   description: 'Scheduled backups of this node. To restore them, run “sotto restore --kit” with your recovery kit on the host.',
   empty: 'Backups are not configured',
-  emptyHint: 'Choose a destination under Settings, Backup schedule. Without a backup, losing the disk loses all keys and accounts.',
+  emptyHint: 'Choose a destination under Backup schedule. Without a backup, losing the disk loses all keys and accounts.',
   backUp: 'Back up now',
   requested: 'Backup started',
   service: 'Service',

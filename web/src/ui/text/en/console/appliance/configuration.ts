@@ -1,6 +1,6 @@
 export default {
   title: 'Configuration',
-  description: 'Features are configured under Settings. For other keys, edit the file on the host, then reload or restart Sotto.',
+  description: 'Optional features are configured under Features. For other keys, edit the file on the host, then reload or restart Sotto.',
   current: 'Values in effect',
   file: 'From {file}, the environment, the console and the defaults. Secrets are masked.',
   noFile: 'This node runs without a configuration file. Secrets are masked.',

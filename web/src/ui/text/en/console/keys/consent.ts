@@ -52,7 +52,7 @@ export default {
   'purpose.api': 'Encrypts and decrypts for integrations. Set messaging.gateway_listen first.',
   'purpose.ediscovery': 'Searches and exports for compliance officers.',
   'purpose.archive': 'Feeds messages to external archives.',
-  'purpose.mail': 'Posts email to spaces. Set a listen address under Settings > Inbound service.',
+  'purpose.mail': 'Posts email to spaces. Set a listen address under Features > Inbound service.',
   'give.mail': 'With this consent, members can create email addresses for their spaces, and the inbound service reads the email sent to them. It gets no key to members’ messages.',
   'purpose.caldav': 'Synchronizes meetings with users’ CalDAV calendars.',
   'purpose.xmpp': 'Exchanges direct messages and presence with XMPP contacts. It can read only those conversations.',

@@ -40,7 +40,7 @@ export default {
   'field.caldav.interval': 'Synchronization interval (seconds)',
 
   // Captions
-  'help.captions.url': 'The transcription API, such as http://127.0.0.1:8080/inference for whisper.cpp. The connector is turned on under Settings.',
+  'help.captions.url': 'The transcription API, such as http://127.0.0.1:8080/inference for whisper.cpp. The connector is turned on under Features.',
   'field.captions.languages': 'Languages',
   'help.captions.languages': 'Those that hosts choose from, such as en,ja. With auto, the recognizer decides.',
   'field.captions.max-meetings': 'Maximum meetings per connector',

@@ -6,6 +6,7 @@ export default {
   expires: 'Delete old messages automatically',
   days: 'Days to keep a message',
   daysHelp: 'Counted from sending. The period also applies to existing messages.',
+  loss: 'Messages to be deleted, unless under a legal hold: {count}',
   shortenTitle: 'Shorten the retention period?',
   shortenMessage: 'Existing messages older than {days} days are deleted within an hour. This cannot be undone.',
   expireNow: 'Delete expired messages now',

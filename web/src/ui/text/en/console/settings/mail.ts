@@ -8,7 +8,7 @@ export default {
   security: 'Encryption',
   'security.starttls': 'STARTTLS',
   'security.tls': 'Implicit TLS (SMTPS)',
-  'security.none': 'None (localhost only)',
+  'security.none': 'None (localhost, or a private IP address for alerts only)',
   username: 'User name (optional)',
   password: 'Password',
   passwordHelp: 'Leave it empty to keep the stored one. Enter it again if you change the server, the user name or the CA.',

@@ -2,7 +2,7 @@ import type english from '../../../en/console/appliance/configuration';
 
 export default {
   title: 'システム設定',
-  description: '各機能は「設定」で変更できます。それ以外の項目は、ホスト上でファイルを編集し、Sotto を再読み込みまたは再起動してください。',
+  description: '各機能は「機能」ページで変更できます。それ以外の項目は、ホスト上でファイルを編集し、Sotto を再読み込みまたは再起動してください。',
   current: '現在の設定値',
   file: '{file}、環境変数、コンソールの設定、既定値を合わせたものです。シークレットは伏せ字で表示されます。',
   noFile: 'このノードは設定ファイルなしで動作しています。シークレットは伏せ字で表示されます。',

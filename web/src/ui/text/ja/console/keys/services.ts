@@ -41,7 +41,7 @@ export default {
   'field.caldav.interval': '同期の間隔（秒）',
 
   // Captions
-  'help.captions.url': '文字起こし API の URL です（whisper.cpp の例：http://127.0.0.1:8080/inference）。コネクターは「設定」で有効にします。',
+  'help.captions.url': '文字起こし API の URL です（whisper.cpp の例：http://127.0.0.1:8080/inference）。コネクターは「機能」で有効にします。',
   'field.captions.languages': '言語',
   'help.captions.languages': '主催者が選択できる言語です（例：ja,en）。auto を指定すると、音声認識サーバーが判定します。',
   'field.captions.max-meetings': 'コネクターごとの同時会議数の上限',

@@ -10,7 +10,7 @@ export default {
   security: '暗号化',
   'security.starttls': 'STARTTLS',
   'security.tls': '暗黙的 TLS（SMTPS）',
-  'security.none': 'なし（localhost のみ）',
+  'security.none': 'なし（localhost 用。プライベート IP アドレスにはアラートのみ送信）',
   username: 'ユーザー名（任意）',
   password: 'パスワード',
   passwordHelp: '空欄の場合は保存済みのパスワードを使用します。サーバー、ユーザー名、CA を変更するときは再入力してください。',
