@@ -14,6 +14,8 @@ test('findings are translated with their names, and unknown ones are kept', () =
   ]);
   expect(translateFinding('the uplink is nearly full (eth0, 30 Mbit/s): new meetings are refused'))
     .toBe('上り回線（eth0, 30 Mbit/s）の帯域が不足しています。新しい会議の受け付けを停止しています');
+  expect(['media', 'the CPU quota is nearly used up (0.5 CPUs): new meetings are refused'].map(translateFinding))
+    .toEqual(['メディア', 'CPU クォータ（0.5 コア分）が不足しています。新しい会議の受け付けを停止しています']);
   setLanguage('en');
   expect(findings.map(translateFinding)).toEqual(findings);
 });
@@ -30,11 +32,14 @@ test('every phrase in the server’s redundancy checks has a translation', () =>
   expect(phrases.filter((phrase) => !t.keys.some((english) => english.includes(phrase)))).toEqual([]);
 }, 60_000);
 
-test('every literal finding and remedy of the health checks has a translation', () => {
+test('every literal subject, finding and remedy of the health checks has a translation', () => {
   const sources = ['internal', 'cmd'].map((name) => new URL(`../../../../../${name}/`, import.meta.url)).flatMap((root) =>
     readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!_test)\.go$/.test(file)).map((file) => readFileSync(new URL(file, root), 'utf8')));
   const phrases = sources.filter((source) => /\bFault\{/.test(source))
     .flatMap((source) => [...source.matchAll(/\b(?:Found|Remedy): +("(?:\\.|[^"\\\n])*")/g)].map((match) => JSON.parse(match[1]!) as string));
+  const subjects = sources.flatMap((source) => [...source.matchAll(/Kind: [\w.]+, Subject: "([^"]+)",/g)].map((match) => match[1]!));
+  expect(subjects).toContain('disk');
+  expect(subjects.filter((subject) => !t.has(subject) && !consoleText('appliance/health').has(`service.${subject}`))).toEqual([]);
   expect(phrases.length).toBeGreaterThan(30);
   expect(phrases.filter((phrase) => !t.keys.some((english) => english.includes(phrase)))).toEqual([]);
 }, 60_000);
