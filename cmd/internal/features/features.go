@@ -105,9 +105,13 @@ func (a *installation) ExtendAPI(api *appliance.API) error {
 }
 
 func (a *installation) listFeatures() (features []string) {
+	children := a.Services.Descriptors()
 	for feature, enabled := range map[string]bool{
 		"accounts": a.identity != nil, "kms": a.kms != nil, "messaging": a.messaging != nil, "recording": a.Settings.Recording.Enabled,
 		"backups": len(a.Settings.Backup.To) > 0, "sip": a.Settings.SIP.Enabled || a.phones.HasGateway(),
+		"content":   a.messaging != nil && (children.Runs("content") || a.Settings.Messaging.ContentTokenFile != "" || a.Cluster != nil && a.messaging.UsesContentServices()),
+		"inbound":   children.Runs("inbound") || a.Settings.Messaging.InboundTokenFile != "",
+		"streaming": children.Runs("streaming"), "captions": children.Runs("captions"),
 	} {
 		if enabled {
 			features = append(features, feature)
