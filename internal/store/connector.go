@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"strconv"
+	"sync"
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
@@ -13,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // connector opens PostgreSQL connections. It starts with the host that accepted the last one, so
@@ -22,15 +24,21 @@ type connector struct {
 	pooled    bool
 	hosts     []driver.Connector
 	preferred atomic.Int64 // index into hosts
+	found     run.Bell     // a host has answered after an outage
 	timelines timelines    // empty behind a pooler, whose connections outlast a primary
 }
 
-func newConnector(cfg *pgconfig.Config, pooled bool) *connector {
-	c := &connector{cfg: cfg, pooled: pooled, timelines: timelines{sockets: map[net.Conn]string{}}}
-	for _, host := range cfg.SplitHosts() {
+func newConnector(cfg *pgconfig.Config) *connector {
+	return &connector{cfg: cfg, timelines: timelines{sockets: map[net.Conn]string{}}}
+}
+
+// prepareHosts must precede the first connection.
+func (c *connector) prepareHosts(pooled bool) {
+	c.pooled = pooled
+	for _, host := range c.cfg.SplitHosts() {
 		if !pooled {
 			host.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-				if err := conn.Exec(ctx, cfg.FormatSession()).Close(); err != nil {
+				if err := conn.Exec(ctx, c.cfg.FormatSession()).Close(); err != nil {
 					return err
 				}
 				return c.timelines.addConn(ctx, conn)
@@ -38,11 +46,41 @@ func newConnector(cfg *pgconfig.Config, pooled bool) *connector {
 		}
 		c.hosts = append(c.hosts, stdlib.GetConnector(*host))
 	}
-	return c
+}
+
+// awaitServer reports whether a host has answered before the context has ended. The connection attempts
+// under way then begin again with that host, because they occupy the pools until their next retransmission.
+func (c *connector) awaitServer(ctx context.Context) bool {
+	index, err := findServer(ctx, c.cfg, awaitHost)
+	if err == nil {
+		c.preferred.Store(int64(index))
+		c.found.Ring()
+	}
+	return err == nil
 }
 
 // Connect implements driver.Connector.
 func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
+	found := c.found.Wait()
+	first, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel()
+	watching.Go(func() {
+		select {
+		case <-found:
+			cancel()
+		case <-first.Done():
+		}
+	})
+	conn, err := c.connectToAny(first)
+	if err != nil && ctx.Err() == nil && first.Err() != nil {
+		return c.connectToAny(ctx)
+	}
+	return conn, err
+}
+
+func (c *connector) connectToAny(ctx context.Context) (driver.Conn, error) {
 	var errs []error
 	first, count := c.preferred.Load(), int64(len(c.hosts))
 	for i := range count {

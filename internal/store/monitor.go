@@ -37,20 +37,23 @@ type Monitor struct {
 	interrupt context.CancelFunc
 }
 
-// NewMonitor returns a Monitor that considers the database available until Run finds otherwise.
+// NewMonitor returns a Monitor that considers the database available until Run finds otherwise, unless
+// the store is waiting for a [Deferral].
 func NewMonitor(s *Store) *Monitor {
 	m := &Monitor{Writes: NewWriteProbe(s), store: s}
 	m.available, m.interrupt = context.WithCancel(context.Background())
+	m.setAvailable(!s.deferral.IsPending())
 	return m
 }
 
 // Run probes a PostgreSQL database until the context ends. A local file is not probed.
 func (m *Monitor) Run(ctx context.Context) error {
 	postgres, ok := m.store.engine.(*postgresEngine)
-	if !ok {
+	if !ok || !m.store.deferral.Wait(ctx) {
 		<-ctx.Done()
 		return nil
 	}
+	m.setAvailable(true)
 	postgres.openReservedConns(ctx)
 	tick := time.NewTicker(probeInterval)
 	defer tick.Stop()
@@ -60,7 +63,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		switch err := m.probe(ctx); {
+		switch err := m.probe(ctx, postgres.connector); {
 		case ctx.Err() != nil:
 		case err == nil:
 			if m.setAvailable(true) {
@@ -73,11 +76,25 @@ func (m *Monitor) Run(ctx context.Context) error {
 	}
 }
 
-func (m *Monitor) probe(ctx context.Context) error {
-	timeout := outageAfter
-	if !m.Available() {
-		timeout = recoveryTimeout
+// probe runs a query. During an outage, it starts over as soon as the server accepts a new connection.
+func (m *Monitor) probe(ctx context.Context, c *connector) error {
+	if m.Available() {
+		return m.queryServer(ctx, outageAfter)
 	}
+	racing, cancel := context.WithCancel(ctx)
+	found := make(chan bool, 1)
+	go func() {
+		defer cancel()
+		found <- c.awaitServer(racing)
+	}()
+	err := m.queryServer(racing, recoveryTimeout)
+	if cancel(); <-found && err != nil {
+		return m.queryServer(ctx, recoveryTimeout)
+	}
+	return err
+}
+
+func (m *Monitor) queryServer(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return m.store.engine.transact(ctx, &attempt{kind: probeTx}, func(tx *Tx) error { return tx.One(probe, nil, new(int64)) })
@@ -109,6 +126,9 @@ func (m *Monitor) Available() bool { return m.period().Err() == nil }
 
 // Do calls f with a context that ends when an outage begins.
 func (m *Monitor) Do(ctx context.Context, f func(context.Context) error) error {
+	if m.store.deferral.isStep(ctx) {
+		return f(ctx)
+	}
 	available := m.period()
 	if available.Err() != nil {
 		return ErrUnavailable

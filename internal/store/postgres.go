@@ -33,6 +33,7 @@ const poolIdleTimeout = 30 * time.Second
 // postgresEngine is a pool of connections to whichever node takes writes.
 type postgresEngine struct {
 	counts    *counters
+	deferral  *Deferral
 	rewinds   *atomic.Pointer[rewindDetector]
 	connector *connector
 	db        *sql.DB
@@ -44,6 +45,18 @@ type postgresEngine struct {
 }
 
 func openPostgres(ctx context.Context, s *Store) (*postgresEngine, error) {
+	e, err := newPostgres(s)
+	if err != nil {
+		return nil, err
+	}
+	if err := e.connect(ctx, s); err != nil {
+		return nil, errors.Join(err, e.close())
+	}
+	return e, nil
+}
+
+// newPostgres gives a store an engine, which cannot run a transaction before connect.
+func newPostgres(s *Store) (*postgresEngine, error) {
 	cfg, err := pgconfig.Parse(s.cfg.Database, "sotto")
 	if err != nil {
 		return nil, err
@@ -53,28 +66,33 @@ func openPostgres(ctx context.Context, s *Store) (*postgresEngine, error) {
 	}
 	cfg.OnNotice = notReplicated
 	e := &postgresEngine{counts: &s.counts, rewinds: &s.rewinds, lockWaiters: make(chan struct{}, max(1, s.cfg.Connections/4))}
-	s.engine = e
-	if err := s.retry(ctx, func() error {
-		pooled, err := inspectServer(ctx, cfg)
-		if err == nil {
-			e.connector = newConnector(cfg, pooled)
-		} else if ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded) {
-			return fmt.Errorf("%w: %w", errNoResponse, err)
-		}
-		return err
-	}); err != nil {
-		return nil, err
-	}
+	s.engine, e.deferral, e.connector = e, s.deferral, newConnector(cfg)
 	e.db, e.reserved = sql.OpenDB(e.connector), sql.OpenDB(e.connector)
 	e.reserved.SetMaxOpenConns(reservedConnections)
 	e.db.SetMaxOpenConns(s.cfg.Connections)
 	e.db.SetMaxIdleConns(s.cfg.Connections)
 	e.db.SetConnMaxIdleTime(poolIdleTimeout)
 	e.db.SetConnMaxLifetime(time.Hour)
-	if err := s.retryTransaction(ctx, readTx, checkDurability); err != nil {
-		return nil, errors.Join(err, e.close())
-	}
 	return e, nil
+}
+
+// connect adapts the engine to its server, and checks that server. It may be repeated.
+func (e *postgresEngine) connect(ctx context.Context, s *Store) error {
+	if err := s.retry(ctx, func() error {
+		if e.connector.hosts != nil {
+			return nil
+		}
+		pooled, err := inspectServer(ctx, e.connector.cfg)
+		if err == nil {
+			e.connector.prepareHosts(pooled)
+		} else if ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded) {
+			return fmt.Errorf("%w: %w", errNoResponse, err)
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	return s.retryTransaction(ctx, readTx, checkDurability)
 }
 
 // unprotected returns a host on another machine that is connected to in clear if somebody on the way there wants that, and nobody has said that it
@@ -122,6 +140,9 @@ func notReplicated(c *pgconn.PgConn, n *pgconn.Notice) {
 func (e *postgresEngine) transact(ctx context.Context, a *attempt, f func(*Tx) error) error {
 	if e.closed.Load() {
 		return ErrClosed
+	}
+	if e.deferral.IsPending() && !e.deferral.isStep(ctx) {
+		return ErrUnavailable
 	}
 	if a.blocked {
 		select {

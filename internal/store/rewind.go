@@ -60,6 +60,9 @@ type rewindDetector struct {
 // PostgreSQL server, and by each [WriteProbe]. A position in the write-ahead log would not do: a server that
 // starts from a copy of its files uses its timeline and its positions again.
 func DetectRewinds(ctx context.Context, s *Store, cfg RewindConfig) error {
+	if s.rewinds.Load() != nil { // a Deferral repeats its steps
+		return nil
+	}
 	d := &rewindDetector{cfg: cfg, postgres: Remote(s.cfg.Database), log: s.cfg.Log, lanes: make(chan int64, s.cfg.Connections+reservedConnections)}
 	for lane := range cap(d.lanes) {
 		d.lanes <- int64(lane)
@@ -212,8 +215,10 @@ func ListRewinds(s *Store) []outage.Rewind { return s.rewinds.Load().getCurrent(
 
 // FollowEpochs returns a task that calls notify whenever [GetEpoch] has changed.
 func FollowEpochs(s *Store, notify func()) func(context.Context) error {
-	d, seen := s.rewinds.Load(), GetEpoch(s)
+	seen := GetEpoch(s)
 	return func(ctx context.Context) error {
+		s.deferral.Wait(ctx)
+		d := s.rewinds.Load()
 		for d != nil && ctx.Err() == nil {
 			began := d.began.Wait()
 			if epoch := GetEpoch(s); epoch != seen {

@@ -79,10 +79,11 @@ const (
 
 // Store is an open database. All methods may be called from any goroutine.
 type Store struct {
-	cfg     Config
-	engine  engine
-	counts  counters
-	rewinds atomic.Pointer[rewindDetector] // nil without DetectRewinds
+	cfg      Config
+	engine   engine
+	counts   counters
+	deferral *Deferral                      // nil if the database answered at the start
+	rewinds  atomic.Pointer[rewindDetector] // nil without DetectRewinds
 }
 
 type counters struct{ updates, commits, conflicts, waits, unknown atomic.Int64 }
@@ -108,8 +109,8 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	return s, nil
 }
 
-// open leaves the schema as it is.
-func open(ctx context.Context, cfg Config) (*Store, error) {
+// newStore returns a store without an engine.
+func newStore(cfg Config) *Store {
 	if cfg.Connections == 0 {
 		cfg.Connections = 8
 	}
@@ -120,7 +121,12 @@ func open(ctx context.Context, cfg Config) (*Store, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	cfg.Domains = append([]*Domain{own}, cfg.Domains...)
-	s := &Store{cfg: cfg}
+	return &Store{cfg: cfg}
+}
+
+// open leaves the schema as it is.
+func open(ctx context.Context, cfg Config) (*Store, error) {
+	s := newStore(cfg)
 	var err error
 	if Remote(cfg.Database) {
 		s.engine, err = openPostgres(ctx, s)

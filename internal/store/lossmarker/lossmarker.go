@@ -23,6 +23,8 @@ var ErrLost = errors.New("database lost")
 type Marker struct {
 	Dir   string
 	Store store.Config
+	// Deferral, from [Marker.Defer], takes the steps of Open and OpenStore. It may be nil.
+	Deferral *store.Deferral
 }
 
 // locate returns another name for each engine, because a change of the engine is no loss. No name matches
@@ -46,8 +48,11 @@ func (m Marker) exists() bool {
 func (m Marker) Open(ctx context.Context, log *slog.Logger, open func() error) error {
 	write := m.Write
 	if m.usesPostgres() {
-		current, err := m.dateEmptyDatabase(ctx)
-		if err != nil {
+		var current origin
+		if err := m.Deferral.Do(ctx, func(ctx context.Context) (err error) {
+			current, err = m.dateEmptyDatabase(ctx)
+			return err
+		}); err != nil {
 			return err
 		}
 		write = func() error { return m.recordOrigin(current) }
@@ -55,10 +60,12 @@ func (m Marker) Open(ctx context.Context, log *slog.Logger, open func() error) e
 	if err := open(); err != nil {
 		return err
 	}
-	if err := write(); err != nil {
-		log.Warn("database marker not updated", "err", err)
-	}
-	return nil
+	return m.Deferral.Do(ctx, func(context.Context) error {
+		if err := write(); err != nil {
+			log.Warn("database marker not updated", "err", err)
+		}
+		return nil
+	})
 }
 
 // Write creates a marker that any database with tables satisfies. It follows no symbolic link in Dir, so

@@ -12,15 +12,18 @@ func (m Marker) locatePosition() string { return filepath.Join(m.Dir, "database-
 
 // OpenStore is [Marker.Open] with [store.Open] and [store.DetectRewinds]. Store.Log must be set.
 func (m Marker) OpenStore(ctx context.Context, repair func(*store.Tx) error) (db *store.Store, err error) {
-	rewinds := store.RewindConfig{
-		File: m.locatePosition(), Repair: repair,
-		MayBeNew: !m.exists() || m.IsFileLost() || m.usesPostgres() && m.readOrigin() == origin{},
+	wasLost := m.IsFileLost()
+	detectRewinds := func(ctx context.Context) error {
+		return store.DetectRewinds(ctx, db, store.RewindConfig{
+			File: m.locatePosition(), Repair: repair,
+			MayBeNew: !m.exists() || wasLost || m.usesPostgres() && m.readOrigin() == origin{},
+		})
 	}
 	err = m.Open(ctx, m.Store.Log, func() (err error) {
-		if db, err = store.Open(ctx, m.Store); err != nil {
+		if db, err = m.Deferral.Open(ctx, m.Store); err != nil {
 			return err
 		}
-		if err = store.DetectRewinds(ctx, db, rewinds); err != nil {
+		if err = m.Deferral.Do(ctx, detectRewinds); err != nil {
 			db, err = nil, errors.Join(err, db.Close())
 		}
 		return err

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -40,13 +41,24 @@ func (m Marker) NewEmptyDatabaseError(files ...string) error {
 	return newLossError("the PostgreSQL database is empty, but this node has used one before: correct its URL", strings.Join(files, ", "))
 }
 
+func (m Marker) hashURL() string { return fmt.Sprintf("%.2x", sha256.Sum256([]byte(m.Store.Database))) }
+
+// Defer is [store.Defer] for a process that has run on this PostgreSQL URL before. It returns nil for any
+// other, whose URL may be wrong, and whose files may not belong to the database.
+func (m Marker) Defer(ctx context.Context, log *slog.Logger) *store.Deferral {
+	if !m.usesPostgres() || m.readOrigin().URL != m.hashURL() {
+		return nil
+	}
+	return store.Defer(ctx, m.Store.Database, log)
+}
+
 func (m Marker) inspectPostgres(ctx context.Context) (current origin, empty bool, err error) {
 	db, err := store.Inspect(ctx, m.Store)
 	if err != nil {
 		return current, false, err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	current.URL = fmt.Sprintf("%.2x", sha256.Sum256([]byte(m.Store.Database)))
+	current.URL = m.hashURL()
 	if empty, err = db.IsEmpty(ctx); err != nil || empty {
 		return current, empty, err
 	}
