@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/net/tcpmux"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -40,11 +41,14 @@ type State struct {
 	Store      *store.Store
 	Database   *store.Monitor // of the store
 	Rewinds    *operations.Rewinds
+	Copies     *localcopy.Dir // nil without cluster.autonomy_hours
 	RoomIDs    *id.Rooms
 	Rooms      *signaling.Rooms
 	Events     *operations.Events
 	Pins       *residency.Pins // nil: no identity service
 
+	// outageFiles has what every node on PostgreSQL keeps for an outage. It is nil on SQLite.
+	outageFiles         *localcopy.Dir
 	applicationWebhooks *appwebhook.Registry
 }
 
@@ -55,6 +59,9 @@ func (a *Appliance) openCore(ctx context.Context) (err error) {
 	}
 	c := &a.State
 	if err := c.loadSecrets(a.DataDir); err != nil {
+		return err
+	}
+	if err := a.openCopies(); err != nil {
 		return err
 	}
 	markers := operations.DatabaseMarkers{Store: a.Settings.Store, DataDir: a.DataDir}

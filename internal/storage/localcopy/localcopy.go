@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,6 +32,7 @@ const (
 	// label is authenticated, followed by the name.
 	label     = "sotto local copy v1 "
 	timeBytes = 8
+	forever   = time.Duration(math.MaxInt64)
 )
 
 // Errors of Read, besides fs.ErrNotExist.
@@ -55,6 +57,13 @@ func Open(dataDir string, key [32]byte, lifetime time.Duration) (*Dir, error) {
 	if lifetime <= 0 {
 		return nil, os.RemoveAll(path)
 	}
+	return openDir(path, key, lifetime)
+}
+
+// OpenLasting returns a directory of copies that never expire, for what admits nobody.
+func OpenLasting(path string, key [32]byte) (*Dir, error) { return openDir(path, key, forever) }
+
+func openDir(path string, key [32]byte, lifetime time.Duration) (*Dir, error) {
 	block, _ := aes.NewCipher(key[:]) // the size is valid
 	aead, err := cipher.NewGCMWithRandomNonce(block)
 	return &Dir{path: path, aead: aead, lifetime: lifetime, problems: map[string]error{}}, err
@@ -109,10 +118,33 @@ func (d *Dir) CheckAge(name string, at time.Time) error {
 	if d == nil || at.IsZero() {
 		return fs.ErrNotExist
 	}
-	if age := time.Since(at); age > d.lifetime || age < -maxSkew {
+	if age := time.Since(at); d.lifetime != forever && (age > d.lifetime || age < -maxSkew) {
 		return d.record(name, ErrExpired)
 	}
 	return nil
+}
+
+// ReportMissing makes FindProblems report the absence of a copy on which the others depend.
+func (d *Dir) ReportMissing(name string) {
+	if d != nil {
+		_ = d.record(name, fs.ErrNotExist) // for FindProblems
+	}
+}
+
+// List returns the sorted names of the copies that match a pattern of [filepath.Match].
+func (d *Dir) List(pattern string) (names []string) {
+	if d != nil {
+		names, _ = fs.Glob(os.DirFS(d.path), pattern) // an invalid pattern matches nothing
+	}
+	return names
+}
+
+// Remove deletes a copy and its problem.
+func (d *Dir) Remove(name string) error {
+	if d == nil {
+		return nil
+	}
+	return d.record(name, os.RemoveAll(filepath.Join(d.path, name)))
 }
 
 // FindProblems reports the copies that could not be used or written, until they are written again.
@@ -134,6 +166,8 @@ func (d *Dir) record(name string, err error) error {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.problems[name] = err
+	if d.problems[name] = err; err == nil {
+		delete(d.problems, name)
+	}
 	return err
 }
