@@ -33,7 +33,7 @@ var checkpointFields = map[string]string{
 	"signaling.roomAdmission":       "policy loaded guard access owner | room updating",
 	"signaling.ownerRules":          "ownership removed | room readAt revision",
 	"signaling.ownership":           "account space | members closure", // read again at once
-	"signaling.roomAccess":          "accessRecord loaded knocks | room timer revision",
+	"signaling.roomAccess":          "accessRecord loaded knocks wasCutOff | room timer revision",
 	"signaling.accessRecord":        "links meeting |",
 	"signaling.meetingRecord":       "firstEpoch lastEpoch phase endsAtMs |",
 	"credential.Credential":         "Lineages Links Meeting Subject |",
