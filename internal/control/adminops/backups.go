@@ -12,6 +12,7 @@ import (
 type Backups interface {
 	ListStatus() []BackupStatus
 	ListSets() []BackupSet
+	ListDestinations(ctx context.Context) []BackupDestination
 	ListFiles(ctx context.Context, service, destination string) ([]BackupFile, error)
 	RequestBackup(ctx context.Context) (BackupRequest, error)
 }
@@ -60,6 +61,19 @@ type BackupPart struct {
 	Error   string `json:"error,omitempty" doc:"Empty for an incomplete part if the service has reported nothing."`
 }
 
+// BackupDestination is the use of space in one destination.
+type BackupDestination struct {
+	Destination string `json:"destination" doc:"An element of backup.to."`
+	UsedBytes   int64  `json:"usedBytes" doc:"All backups, with their files and recordings."`
+	FreeBytes   *int64 `json:"freeBytes,omitempty" doc:"Absent for a bucket."`
+	Error       string `json:"error,omitempty" doc:"Why usedBytes is incomplete."`
+}
+
+// BackupDestinationList is the response of list-backup-destinations.
+type BackupDestinationList struct {
+	Destinations []BackupDestination `json:"destinations" nullable:"false"`
+}
+
 // BackupFile is one backup in a destination.
 type BackupFile struct {
 	Name      string    `json:"name"`
@@ -91,6 +105,10 @@ func (h handlers) registerBackups() {
 		) (*body[BackupFileList], error) {
 			files, err := h.Backups.ListFiles(ctx, in.Service, in.Destination)
 			return &body[BackupFileList]{BackupFileList{copyList(files)}}, err
+		})
+	register(h, available, describe(adminaccess.StatusRead, "list-backup-destinations", http.MethodGet, "/backups/destinations", "Measure the used and free space of each destination"),
+		func(ctx context.Context, _ *noInput) (*body[BackupDestinationList], error) {
+			return &body[BackupDestinationList]{BackupDestinationList{copyList(h.Backups.ListDestinations(ctx))}}, nil
 		})
 	request := describe(adminaccess.BackupsWrite, "request-backup", http.MethodPost, "/backups", "Start a backup of every service to every destination")
 	request.DefaultStatus = http.StatusAccepted

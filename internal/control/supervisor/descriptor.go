@@ -36,8 +36,8 @@ type Descriptor struct {
 	// EnableFile, if set, must also exist. It may be created while the appliance runs, and a failure
 	// to start such a service does not stop the appliance.
 	EnableFile string
-	// Data is what backups contain. The service must accept the --backup-* flags, and must run the
-	// schedule itself.
+	// Data is what backups contain. The service must accept the --backup-* flags, and pass them to
+	// backups.Schedule.Start.
 	Data *Data
 	// JoinFiles are patterns of the names in Dirs[0] that `sotto setup join` copies, in this order.
 	JoinFiles []string

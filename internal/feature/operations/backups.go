@@ -6,7 +6,10 @@ import (
 	"io/fs"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
+
+	"golang.org/x/sync/singleflight"
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/regular"
@@ -18,17 +21,21 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 )
 
+// measureTimeout limits the measurement of a destination.
+const measureTimeout = 20 * time.Second
+
 // BackupCatalog lists the scheduled backups, newest first.
 type BackupCatalog interface {
 	ListBackups(ctx context.Context, destination, service string) ([]backup.Name, error)
 	ListSets() []adminops.BackupSet
+	MeasureDestination(ctx context.Context, destination string) adminops.BackupDestination
 }
 
-// backupAdmin implements adminops.Backups. Each service makes its own backups; the appliance only
-// asks for them.
+// backupAdmin implements adminops.Backups.
 type backupAdmin struct {
 	cfg         *Config
 	peerRequest proxy.Procedure[struct{}, struct{}] // in a cluster, where any node may hold a backup lease
+	measuring   singleflight.Group                  // by destination, so that a hung share blocks one goroutine
 }
 
 func newBackupAdmin(cfg *Config) *backupAdmin {
@@ -60,6 +67,26 @@ func (b *backupAdmin) ListStatus() (list []adminops.BackupStatus) {
 
 // ListSets implements adminops.Backups.
 func (b *backupAdmin) ListSets() []adminops.BackupSet { return b.cfg.Backups.ListSets() }
+
+// ListDestinations implements adminops.Backups.
+func (b *backupAdmin) ListDestinations(ctx context.Context) []adminops.BackupDestination {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), measureTimeout) // other requests share the results
+	defer cancel()
+	list := make([]adminops.BackupDestination, len(b.cfg.Settings.Backup.To))
+	var all sync.WaitGroup
+	for i, to := range b.cfg.Settings.Backup.To {
+		all.Go(func() {
+			select {
+			case result := <-b.measuring.DoChan(to, func() (any, error) { return b.cfg.Backups.MeasureDestination(ctx, to), nil }):
+				list[i] = result.Val.(adminops.BackupDestination)
+			case <-ctx.Done():
+				list[i] = adminops.BackupDestination{Destination: to, Error: "not measured within " + measureTimeout.String()}
+			}
+		})
+	}
+	all.Wait()
+	return list
+}
 
 func (b *backupAdmin) checkConfigured() error {
 	if len(b.cfg.Settings.Backup.To) == 0 {

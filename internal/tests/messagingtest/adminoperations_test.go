@@ -65,6 +65,9 @@ func TestAdminAPI(t *testing.T) {
 			}
 			return nil
 		})
+		if d := getAdmin[adminops.BackupDestinationList](t, root, "/backups/destinations").Destinations[0]; d.UsedBytes == 0 || d.FreeBytes == nil || d.Error != "" {
+			t.Errorf("the use of the destination: %+v", d)
+		}
 		root.expect(t, 404, "GET", "/backups/files?destination=/elsewhere", "")
 	})
 }
