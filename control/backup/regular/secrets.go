@@ -15,7 +15,7 @@ func (k *Keeper) hashSecrets(m backup.Manifest) string {
 	sum := sha256.New()
 	fmt.Fprintln(sum, secretfile.IdentifyKey(k.file))
 	for _, e := range m.Entries {
-		if strings.HasPrefix(e.Name, "files/") {
+		if strings.HasPrefix(e.Name, "files/") && !strings.HasSuffix(e.Name, "-marker") { // the first upload to a destination adds one
 			fmt.Fprintln(sum, e.Name, e.SHA256)
 		}
 	}

@@ -26,6 +26,9 @@ import (
 // markerPrefix and a random ID are the name of a marker.
 const markerPrefix = "destination-"
 
+// markerRecords are in every backup, so that a restored installation knows the destinations that it has used.
+var markerRecords = filepath.Join(datadir.BackupState(""), "*-marker")
+
 // marker tells a destination from whatever else appears at its path, such as an empty mount point. It is
 // an empty file among the backups of the appliance, or of a standalone service, which records its name.
 type marker struct {

@@ -109,7 +109,7 @@ func (t Target) isKMS() bool { return t.kind() == datadir.KindKMS }
 
 func (t Target) source(version string) backup.Source {
 	return backup.Source{
-		Dir: t.Dir, Files: append(slices.Clone(t.Files), installationFile), Store: t.Store, Program: version,
+		Dir: t.Dir, Files: append(slices.Clone(t.Files), markerRecords, installationFile), Store: t.Store, Program: version,
 		Attach: t.collectAttachments, SigningKey: t.signingKey,
 	}
 }

@@ -131,6 +131,11 @@ func checkKitRestore(t *testing.T, to, toml string, warnings ...string) {
 	l.expect(true, "backup", "is complete", "content-", "recorder-", "streaming-", "captions-", "sip-", "recordings-")
 	l.expect(false, "restore --force --kit "+l.kit, "stop it first")
 
+	var usage adminops.BackupDestinationList
+	_, body, failure := l.Request(t.Context(), http.MethodGet, "/admin/v1/backups/destinations", nil)
+	if must.Succeed(t, failure, json.Unmarshal(body, &usage)); usage.Destinations[0].UsedBytes < 400_000 {
+		t.Errorf("the used space omits the recordings: %s", body)
+	}
 	l.destroy()
 	warnings = append(warnings, "Members who were removed", "rooms that were closed since then work again", "1 of 1 directories", "is authenticated")
 	l.expect(true, "restore --verify --kit "+l.kit, warnings...)

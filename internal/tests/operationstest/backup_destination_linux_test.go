@@ -15,6 +15,25 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
+func TestRestoredInstallationKnowsItsDestination(t *testing.T) {
+	suite.Require(t, suite.Appliance)
+	t.Parallel()
+	to, moved, restored := t.TempDir(), t.TempDir(), t.TempDir()
+	key, private := appliancelab.NewBackupKey(t)
+	config := fmt.Sprintf("backup = {keys = [%q], to = [%q]}", key.Recipient(), to)
+	r := appliancelab.Start(t, lab.Config{TOML: config})
+	must.Get(lab.RunCombined(t, "backup", "--config", r.ConfigFile, "--data", r.DataDir))(t)
+	must.Succeed(t, r.Shutdown(), os.Rename(to+"/core", moved+"/core"))
+	must.Get(lab.RunCombined(t, "restore", "--config", r.ConfigFile, "--data", restored, "--from", moved, "--key-file", private))(t)
+
+	r = appliancelab.Start(t, lab.Config{DataDir: restored, TOML: config})
+	must.WaitFor(t, "the refusal", func() bool { return strings.Contains(r.Log(), "lacks its marker") })
+	if written := must.Get(os.ReadDir(to))(t); len(written) > 0 {
+		t.Errorf("the empty destination got %v", written)
+	}
+	must.Get(lab.RunCombined(t, "backup", "--config", r.ConfigFile, "--data", restored, "--accept-destination", to))(t)
+}
+
 // Expired backups of the KMS fill the destination, so the appliance's part, which is first, finds no room.
 func TestFullBackupDestination(t *testing.T) {
 	suite.Require(t, suite.Appliance)
