@@ -10,4 +10,6 @@ import (
 )
 
 // Serve fails, because only Linux has network namespaces.
-func Serve(context.Context, config.Server) error { return errors.New("a trial copy runs only on Linux") }
+func Serve(context.Context, config.Server) error {
+	return errors.New("a trial copy runs only on Linux")
+}
