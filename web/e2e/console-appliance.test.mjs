@@ -116,6 +116,7 @@ test('a backup can be started, and its files listed', options, async () => {
   })
   const row = await ui.row(/Identity service.*OK/)
   const set = await ui.row(/Complete(\d) \/ \1/)
+  await ui.row(new RegExp(`^${backupDirectory}[1-9][\\d.]*\\s[kKM]i?B[\\d.,]+\\s[MGT]i?B$`))
   await ui.review('backups')
   await ui.press(ui.action('contents', set))
   await ui.see('dialog tbody tr:last-child', /Key service \(KMS\)Completekms-/)

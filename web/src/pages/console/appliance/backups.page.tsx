@@ -81,6 +81,21 @@ function ServiceTable({ backups }: { backups: readonly Backup[] }): VNode {
   );
 }
 
+/** Measures again after each set, and not with every poll, because that lists the whole destination. */
+function DestinationTable({ sets }: { sets: readonly BackupSet[] }): VNode {
+  const query = useQuery(() => api.get('/admin/v1/backups/destinations'), [sets.find(({ state }) => state !== 'running')?.createdAt]);
+  return (
+    <Loaded query={query}>{({ destinations }) => (
+      <DataTable label={t('space')} rows={destinations} rowKey={({ destination }) => destination} empty={t('empty')}
+        columns={[
+          { header: t('destination'), cell: ({ destination, error }) => <><code class="multiline">{destination}</code>{error && <p class="help multiline" lang="en">{error}</p>}</> },
+          { header: t('used'), kind: 'number', cell: ({ usedBytes, error }) => (error ? missing : formatBytes(usedBytes)) },
+          { header: t('free'), kind: 'number', cell: ({ freeBytes }) => (freeBytes === undefined ? missing : formatBytes(freeBytes)) },
+        ]} />
+    )}</Loaded>
+  );
+}
+
 function Backups(): VNode {
   const query = useQuery(() => api.get('/admin/v1/backups'), [], 3000);
   const backUp = (): Promise<void> => api.post('/admin/v1/backups').then(() => showToast(t('requested')));
@@ -92,6 +107,7 @@ function Backups(): VNode {
       <Loaded query={query}>{({ backups, sets }) => (backups.length === 0 ? <ServiceTable backups={backups} /> : (
         <>
           <Card title={t('sets')} description={t('setsHint')}><SetTable sets={sets} /></Card>
+          <Card title={t('space')} description={t('spaceHint')}><DestinationTable sets={sets} /></Card>
           <Card title={t('services')}><ServiceTable backups={backups} /></Card>
         </>
       ))}</Loaded>
