@@ -21,8 +21,9 @@ type restoreFlags struct {
 	From            string    `placeholder:"SOURCE" help:"A backup file; a directory or https://host/bucket/prefix with scheduled backups; or a directory with files such as core.age and kms.age. Required, except by sotto restore --kit."`
 	Full            string    `type:"existingfile" placeholder:"FILE" help:"Full backup that an incremental backup is based on (default: its original name, in the same directory)."`
 	At              time.Time `placeholder:"TIME" help:"Select the newest scheduled backups made at or before this time, such as 2026-03-01T12:00:00Z (default: now)."`
+	Line            string    `placeholder:"ID" help:"Select this line of scheduled backups. Each restore begins a line; if several overlap in time, the command lists them."`
 	CredentialsFile string    `type:"existingfile" placeholder:"FILE" help:"File with the ID:SECRET of an access key that may list and read in the bucket."`
-	Verify          bool      `help:"Only verify the backup: decrypt it, check every entry and load it into a temporary database. Live data is not touched."`
+	Verify          bool      `help:"Only verify the backup: decrypt it, load it into a temporary database, and read every file and recording. Live data is not touched."`
 	Force           bool      `help:"Overwrite existing files."`
 }
 
@@ -33,7 +34,7 @@ type restoreSealFlag struct {
 
 func (f restoreFlags) config(sealKey string) backups.RestoreConfig {
 	return backups.RestoreConfig{
-		Secret: backups.Secret(f.secretFlags), From: f.From, Full: f.Full, At: f.At, Credentials: f.CredentialsFile,
+		Secret: backups.Secret(f.secretFlags), From: f.From, Full: f.Full, At: f.At, Line: f.Line, Credentials: f.CredentialsFile,
 		SealKey: sealKey, Verify: f.Verify, Force: f.Force,
 	}
 }

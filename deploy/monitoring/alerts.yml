@@ -242,6 +242,13 @@ groups:
         annotations:
           summary: "A service has missed three backups in a row."
           description: "Run sotto backup, and correct the error that it reports."
+      - alert: SottoBackupLinesOverlap
+        expr: sotto_fault{fault="backup_lines_overlap"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Another copy of this installation backs up to the same destination."
+          description: "Stop the copy that your users do not work on."
       - alert: SottoMailFailing
         expr: sotto_fault{fault="mail_failing"} == 1
         for: 15m

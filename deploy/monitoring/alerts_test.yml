@@ -597,6 +597,23 @@ tests:
     alert_rule_test:
       - alertname: SottoBackupMissing
         eval_time: 30m
+  - name: SottoBackupLinesOverlap
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="backup_lines_overlap"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoBackupLinesOverlap
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, fault: "backup_lines_overlap"}
+            exp_annotations: {summary: "Another copy of this installation backs up to the same destination.", description: "Stop the copy that your users do not work on."}
+  - name: SottoBackupLinesOverlap is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="backup_lines_overlap"}', values: '0x28 1 1 0x10'}
+    alert_rule_test:
+      - alertname: SottoBackupLinesOverlap
+        eval_time: 30m
   - name: SottoMailFailing
     interval: 1m
     input_series:

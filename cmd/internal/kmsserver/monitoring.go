@@ -82,6 +82,8 @@ func (c Config) checkBackups() (finding health.Kind) {
 		status, _ := regular.Read(datadir.BackupState(c.Data), to) // zero until the first backup
 		if time.Since(status.Made) > 3*c.Backups.Every {
 			return health.BackupMissing
+		} else if status.Overlap != "" {
+			return health.BackupLinesOverlap
 		} else if status.Why != "" || status.Doubt != "" {
 			finding = health.BackupFailed
 		}

@@ -46,12 +46,18 @@ func Migrate(ctx context.Context, cfg config.Config, dir, version string, out io
 
 type blobStore struct{ live blobs.Store }
 
-// Walk implements backups.BlobStore.
-func (blobStore) Walk(ctx context.Context, db *store.Store, versions map[string]int64, visit func(string, int64) error) error {
-	if versions[files.Domain.Name()] == 0 {
-		return nil
+// List implements backups.BlobStore.
+func (blobStore) List(ctx context.Context, db *store.Store, versions map[string]int64) (list []backups.File, _ error) {
+	found, err := files.ListBlobs(ctx, db, versions[files.Domain.Name()])
+	for _, blob := range found {
+		list = append(list, backups.File(blob))
 	}
-	return files.WalkBlobs(ctx, db, func(name blobs.Name, size int64) error { return visit(string(name), size) })
+	return list, err
+}
+
+// SetDigest implements backups.BlobStore.
+func (blobStore) SetDigest(ctx context.Context, db *store.Store, blob backups.File) error {
+	return files.SetDigest(ctx, db, files.Blob(blob))
 }
 
 // Get implements backups.BlobStore.

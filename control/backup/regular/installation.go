@@ -12,6 +12,8 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/internal/control/lineage"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
@@ -21,13 +23,6 @@ import (
 // random value that marks the backups a Keeper may remove. Include it in manual backups, so that
 // an installation restored from one inherits the ID.
 const InstallationFile = "installation-id"
-
-// installationStanza is the type of the age header stanza that carries the installation ID. The
-// header can be read without a key, and age ignores stanzas of unknown types.
-const installationStanza = "sotto-installation"
-
-// maxHeaderBytes bounds how much of a file is read to find its installation ID.
-const maxHeaderBytes = 1 << 20
 
 var validInstallationID = lazyregexp.New(`^[a-z0-9]{16,64}$`)
 
@@ -57,36 +52,38 @@ func (k *Keeper) loadInstallationID() error {
 	return nil
 }
 
-// ownsBackup reports whether a stored backup carries this installation's ID. A file whose header
-// cannot be parsed does not.
-func (k *Keeper) ownsBackup(ctx context.Context, name string) (bool, error) {
-	if k.foreign[name] {
-		return false, nil
+// ownsBackup reports whether a stored backup is this installation's to remove, and whether it is of a
+// concurrent line. A restored copy does not own what an older line has written since, so a forgotten drill
+// cannot expire the original's last sets. Nobody owns a file whose header cannot be parsed.
+func (k *Keeper) ownsBackup(ctx context.Context, n backup.Name) (owned, concurrent bool, _ error) {
+	if k.foreign[n.String()] {
+		return false, false, nil
 	}
-	file, err := k.cfg.Place.Get(ctx, name)
+	file, err := k.cfg.Place.Get(ctx, n.String())
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
-	installation, parsed := ReadInstallationID(file)
-	owned := installation == k.installation
+	origin, parsed := lineage.ReadHeader(file)
+	concurrent = k.isConcurrent(origin, n)
+	owned = origin.Installation == k.installation && (!concurrent || origin.Began.After(k.line.Began))
 	if parsed && !owned { // A failed read may succeed next time.
-		k.foreign[name] = true
+		k.foreign[n.String()] = true
 	}
-	return owned, file.Close()
+	return owned, concurrent, file.Close()
 }
 
 // ReadInstallationID returns the installation ID of a backup, which is empty if it has none, and
 // reports whether its header could be read. The ID is not authenticated.
 func ReadInstallationID(file io.Reader) (string, bool) {
-	var header headerReader
-	_, _ = age.Decrypt(io.LimitReader(file, maxHeaderBytes), &header) // always fails: header has no key
-	return header.installation, header.parsed
+	origin, parsed := lineage.ReadHeader(file)
+	return origin.Installation, parsed
 }
 
-// taggedRecipient is an age recipient that also writes the installation ID into the header.
+// taggedRecipient is an age recipient that also writes the installation ID and the line into the header.
 type taggedRecipient struct {
 	recipient    age.Recipient
 	installation string
+	line         lineage.Line
 }
 
 // Wrap implements age.Recipient.
@@ -102,22 +99,8 @@ func (r taggedRecipient) WrapWithLabels(fileKey []byte) (stanzas []*age.Stanza, 
 	} else {
 		stanzas, err = r.recipient.Wrap(fileKey)
 	}
-	return append(stanzas, &age.Stanza{Type: installationStanza, Args: []string{r.installation}}), labels, err
-}
-
-// headerReader is an age identity that records the installation ID and decrypts nothing.
-type headerReader struct {
-	parsed       bool
-	installation string // empty if the header has none
-}
-
-// Unwrap implements age.Identity.
-func (h *headerReader) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
-	h.parsed = true
-	for _, s := range stanzas {
-		if s.Type == installationStanza && len(s.Args) == 1 {
-			h.installation = s.Args[0]
-		}
+	if err == nil {
+		stanzas, err = r.line.AppendStanza(append(stanzas, &age.Stanza{Type: lineage.InstallationStanza, Args: []string{r.installation}}))
 	}
-	return nil, age.ErrIncorrectIdentity
+	return stanzas, labels, err
 }

@@ -65,11 +65,11 @@ func (k *Keeper) prune(ctx context.Context, now, retentionTime time.Time) error 
 		if full[i].Made.After(now) {
 			continue // made with a wrong clock, so it is not among the newest
 		}
-		owned, err := k.ownsBackup(ctx, full[i].String())
+		owned, concurrent, err := k.ownsBackup(ctx, full[i])
 		if err != nil {
 			return err
 		}
-		if owned {
+		if owned && !concurrent {
 			needed[full[i]] = true
 			kept++
 		}
@@ -82,7 +82,7 @@ func (k *Keeper) prune(ctx context.Context, now, retentionTime time.Time) error 
 			needed[n.Full()] = true
 			continue
 		}
-		owned, err := k.ownsBackup(ctx, n.String())
+		owned, _, err := k.ownsBackup(ctx, n)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -157,7 +157,7 @@ func (k *Keeper) logForeign(expired []backup.Name) {
 		byTime := func(a, b backup.Name) int { return a.Made.Compare(b.Made) }
 		k.log.Warn("keeping expired backups that do not carry this installation's ID", "count", len(expired),
 			"oldest", slices.MinFunc(expired, byTime).String(), "newest", slices.MaxFunc(expired, byTime).String(),
-			"hint", "another installation or an earlier version made them; delete them by hand once they are not needed")
+			"hint", "another installation, an earlier version or the machine that this one replaced made them; delete them by hand once they are not needed")
 	}
 	k.retained = len(expired)
 }

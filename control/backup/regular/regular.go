@@ -35,6 +35,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/internal/control/lineage"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/retention"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
@@ -91,6 +92,12 @@ type Config struct {
 	// Generation identifies what an incremental backup must share with its full backup, such as the
 	// recipients. After a change, the next backup is full.
 	Generation string
+
+	// Internal is for Sotto's own services, and may change in any release. Leave it zero.
+	Internal struct {
+		GetLine       func(context.Context) (lineage.Line, error) // nil: the original line
+		DetectOverlap bool                                        // fill in Status.Overlap
+	}
 }
 
 // Keeper looks after the backups in one place. It is for one goroutine.
@@ -108,6 +115,9 @@ type Keeper struct {
 
 	clock *retention.Clock // nil before the first backup
 	turns tokenBucket
+
+	line      lineage.Line
+	unchecked int64 // incremental backups since their full one was read
 }
 
 // memory is what is kept over a restart, with what opens the backups since the last full one.
@@ -120,6 +130,7 @@ type memory struct {
 	Installation string `json:"installation,omitempty"` // ID that the full backup carries
 	Generation   string `json:"generation,omitempty"`
 	Digest       string `json:"digest,omitempty"`
+	Line         string `json:"line,omitempty"`
 	Secrets      string `json:"secrets,omitempty"` // see hashSecrets
 }
 
@@ -227,6 +238,7 @@ func (k *Keeper) runBackup(ctx context.Context, reading time.Time) time.Time {
 		failures := s.Failures
 		s.Failures, s.Why, s.Made, s.File, s.Bytes = 0, "", now, name.String(), size
 		k.log.Info("backup made", "file", name.String(), "bytes", size)
+		k.detectOverlap(ctx, now)
 		k.runSupplement(ctx, failures)
 		k.lookAfter(ctx, name, retentionTime)
 	}
@@ -274,11 +286,14 @@ func (k *Keeper) lookAfter(ctx context.Context, name backup.Name, retentionTime 
 // backUp makes a backup in the data folder and then sends it: a slow line holds up no database.
 func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, size int64, err error) {
 	name = backup.Name{Of: k.cfg.Of, Made: now}
+	if err := k.loadLine(ctx); err != nil {
+		return name, 0, err
+	}
 	known, source := k.known, k.cfg.Source
 	source.Now = now
 	since := now.Sub(known.Made)
 	recent := since >= 0 && since < k.cfg.Full-k.cfg.Every/2 // a late hour does not make it a day later
-	if recent && !k.isMissing(ctx, backup.Name{Of: k.cfg.Of, Made: known.Made}.String()) {
+	if recent && known.Line == k.line.ID && !k.isBaseLost(ctx) {
 		name.On, source.Full = known.Made, &known.Full
 	} else if known, err = newMemory(now, k.cfg.Keys); err != nil {
 		return name, 0, err
@@ -301,7 +316,7 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 	var m backup.Manifest
 	digest := sha256.New()
 	err = runStep(ctx, "the snapshot", k.known.Bytes, func(ctx context.Context) (err error) {
-		m, err = backup.Write(ctx, io.MultiWriter(part, digest), source, append([]age.Recipient{taggedRecipient{trial.recipient, k.installation}}, k.cfg.Keys...)...)
+		m, err = backup.Write(ctx, io.MultiWriter(part, digest), source, append([]age.Recipient{taggedRecipient{trial.recipient, k.installation, k.line}}, k.cfg.Keys...)...)
 		return err
 	})
 	if err != nil {
@@ -323,7 +338,7 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 	sum := hex.EncodeToString(digest.Sum(nil))
 	if source.Full == nil {
 		known.Full, known.Bytes, known.Installation = m.Remember(name.String()), size, k.installation
-		known.Generation, known.Digest = k.cfg.Generation, sum
+		known.Generation, known.Digest, known.Line = k.cfg.Generation, sum, k.line.ID
 		if err := k.remember(known); err != nil {
 			return name, 0, err
 		}

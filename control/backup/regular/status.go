@@ -34,6 +34,8 @@ type Status struct {
 	Digest     string `json:"digest,omitempty"`
 	FullDigest string `json:"full_digest,omitempty"`
 	FullBytes  int64  `json:"full_bytes,omitempty"`
+	// Overlap describes another copy of this installation that backs up to the destination, if there is one.
+	Overlap string `json:"overlap,omitempty"`
 }
 
 // Read returns how the backups in a place are, by the folder and the place of a Config. The folder may be another user's.

@@ -17,6 +17,7 @@ const (
 	CertificateInvalid   Kind = "certificate_invalid"
 	Overloaded           Kind = "overloaded"
 	BackupMissing        Kind = "backup_missing"
+	BackupLinesOverlap   Kind = "backup_lines_overlap"
 	ConnectorNotApproved Kind = "connector_not_approved"
 	ServiceMissing       Kind = "service_missing"
 	ServiceFailing       Kind = "service_failing"
@@ -45,6 +46,7 @@ var (
 	faultKinds = []Kind{
 		CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DatabaseRewound, DiskFull, CertificateInvalid, Overloaded,
 		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied, ServiceFailing,
+		BackupLinesOverlap,
 	}
 	adviceKinds = []Kind{
 		BackupNotConfigured, BackupFailed, CertificateWarning, DomainsDiffer, PortCollision, SealKeyBesideData,

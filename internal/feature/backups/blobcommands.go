@@ -5,30 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/sotto-edge/sotto/control/backup/place"
-	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/internal/control/destination"
 )
-
-// scheduleBlobs makes each scheduled backup of a target with blobs update their mirror.
-func scheduleBlobs(cfg *regular.Config, target Target, credentials string, log *slog.Logger) error {
-	if target.OpenBlobs == nil {
-		return nil
-	}
-	to, err := openDestination(cfg.Where, target.Name+"/"+mirrorName, credentials)
-	if err != nil {
-		return err
-	}
-	mirror, err := openMirror(target, to, cfg.Dir)
-	backups, budget := destination.WithDeadlines(cfg.Place, destination.DefaultTimeout), cfg.Every/2
-	cfg.Supplement = func(ctx context.Context) error { return mirror.follow(ctx, backups, budget, log) }
-	return err
-}
 
 // writeBlobs updates the mirror next to a manual backup.
 func writeBlobs(ctx context.Context, target Target, output string, out io.Writer) error {
@@ -37,18 +19,24 @@ func writeBlobs(ctx context.Context, target Target, output string, out io.Writer
 	}
 	dir := filepath.Dir(output)
 	mirror, err := openMirror(target, place.Folder{In: dir, Name: mirrorName}, dir)
-	var t transfer
+	var blobs []File
+	var sizes map[string]int64
 	if err == nil {
-		t, _, err = mirror.update(ctx, time.Time{})
+		blobs, sizes, err = mirror.listBoth(ctx)
 	}
 	if err != nil {
 		return fmt.Errorf("backup: copy the files of messages: %w", err)
 	}
-	if t.total > 0 {
-		fmt.Fprintf(out, "%s: %d blobs of the files of messages, %d of them new; keep this directory next to the backup\n", filepath.Join(dir, mirrorName), t.total-t.missing, t.copied)
+	t := mirror.synchronize(ctx, blobs, sizes, mirror.copyBlob)
+	if err := t.explainPending(len(blobs), "blobs of the files of messages"); err != nil {
+		return fmt.Errorf("backup: %w", err)
 	}
-	if t.missing > 0 {
-		fmt.Fprintf(out, "warning: %d blobs were deleted during the backup, or are missing from the file storage\n", t.missing)
+	if len(blobs) > 0 {
+		fmt.Fprintf(out, "%s: %d blobs of the files of messages, %d of them new; keep this directory next to the backup\n",
+			filepath.Join(dir, mirrorName), len(blobs)-len(t.lost), t.copied)
+	}
+	if len(t.lost) > 0 {
+		fmt.Fprintf(out, "warning: %d blobs were deleted during the backup, or are missing or damaged in the file storage\n", len(t.lost))
 	}
 	return nil
 }
@@ -79,23 +67,27 @@ func restoreBlobs(ctx context.Context, c RestoreConfig, target Target, out io.Wr
 	if err == nil {
 		mirror, err = openMirror(target, from, "")
 	}
-	var t transfer
+	var copied, present, lacking int
 	if err == nil {
-		t, err = mirror.restore(ctx)
+		copied, present, err = mirror.restore(ctx, c.FilesOnly, func(blob File, defect error) {
+			lacking++
+			fmt.Fprintf(out, "warning: %s/%s is %v\n", mirrorName, blob.Name, defect)
+		})
 	}
 	if err != nil {
-		return fmt.Errorf("restore: copy the files of messages: %w; after fixing that, repeat the command with -files-only", err)
+		return fmt.Errorf("restore: copy the files of messages: %w; after fixing that, repeat the command with --files-only", err)
 	}
-	if t.total > 0 {
-		fmt.Fprintf(out, "files of messages: restored %d blobs, %d were in place\n", t.copied, t.total-t.copied-t.missing)
+	if copied+present+lacking > 0 {
+		fmt.Fprintf(out, "files of messages: restored %d blobs, %d were in place\n", copied, present)
 	}
-	if t.missing > 0 {
-		fmt.Fprintf(out, "warning: %d blobs are not in %s/ next to the backup, so their files cannot be downloaded; -files-only adds them from another copy\n", t.missing, mirrorName)
+	if lacking > 0 {
+		fmt.Fprintf(out, "warning: %d blobs are not intact in %s/ next to the backup, so their files cannot be downloaded; "+
+			"--files-only adds them from another copy\n", lacking, mirrorName)
 	}
 	return nil
 }
 
-// verifyBlobs names the number of blobs that a backup refers to and its mirror lacks.
+// verifyBlobs reads the copy of each blob that a backup refers to.
 func (r *restorer) verifyBlobs(ctx context.Context, j *restoreJob) error {
 	if j.target.OpenBlobs == nil {
 		return nil
@@ -115,19 +107,28 @@ func (r *restorer) verifyBlobs(ctx context.Context, j *restoreJob) error {
 	if err != nil {
 		return err
 	}
-	copies, err := m.listCopies(ctx)
-	if err != nil {
+	blobs, sizes, err := m.listBoth(ctx)
+	if err != nil || len(blobs) == 0 {
 		return err
 	}
-	var missing int
-	err = m.walkBlobs(ctx, func(name string, _ int64) error {
-		if !copies[name] {
-			missing++
+	var intact, withoutDigest int
+	for _, blob := range blobs {
+		switch _, err := m.readCopy(ctx, sizes, blob); {
+		case err == nil:
+			if intact++; blob.SHA256 == "" {
+				withoutDigest++
+			}
+		case isInterruption(err):
+			return fmt.Errorf("restore: %s/%s is %w", mirrorName, blob.Name, err)
+		case containsSorted(j.inventory.LostBlobs, blob.Name):
+			fmt.Fprintf(r.out, "warning: %s/%s was lost before this set was made\n", mirrorName, blob.Name)
+		default:
+			r.reportDefect("%s/%s is %v", mirrorName, blob.Name, err)
 		}
-		return nil
-	})
-	if missing > 0 { // not a defect, because files that were deleted during the backup count too
-		fmt.Fprintf(r.out, "warning: %d blobs of the files of messages are not in %s/ next to the backup\n", missing, mirrorName)
 	}
-	return err
+	fmt.Fprintf(r.out, "files of messages: %d of %d blobs are intact\n", intact, len(blobs))
+	if withoutDigest > 0 {
+		fmt.Fprintf(r.out, "note: %d blobs from an earlier version have no digest in this set, so only their sizes were compared\n", withoutDigest)
+	}
+	return nil
 }

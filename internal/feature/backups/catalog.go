@@ -38,8 +38,8 @@ type catalog struct {
 	manual string        // the file SERVICE.age, if there are no scheduled backups
 }
 
-// openCatalog lists the backups up to the time of the restore. If there are none, the error wraps
-// errNoBackup or errTooLate.
+// openCatalog lists the backups of the restore's line up to its time. If there are none, the error
+// wraps errNoBackup or errTooLate.
 func (r *restorer) openCatalog(ctx context.Context, service, dir string) (*catalog, error) {
 	from := r.cfg.From
 	place, err := openDestination(from, dir, r.credentials)
@@ -51,10 +51,13 @@ func (r *restorer) openCatalog(ctx context.Context, service, dir string) (*catal
 		return nil, err
 	}
 	if len(c.names) > 0 {
-		return c, c.dropLater(r.cfg.At, r.out)
+		return c, r.restrictCatalog(ctx, c)
 	}
 	if isBucket(from) || r.cfg.Node != "" {
 		return nil, fmt.Errorf("%w under %s/ in %s", errNoBackup, service, from)
+	}
+	if r.cfg.Line != "" {
+		return nil, fmt.Errorf("%w under %s/ in %s, and --line selects only scheduled backups", errNoBackup, service, from)
 	}
 	c.manual = filepath.Join(from, service+".age")
 	if _, err := os.Stat(c.manual); errors.Is(err, fs.ErrNotExist) {

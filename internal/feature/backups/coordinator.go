@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/internal/control/lineage"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -61,6 +62,7 @@ type Coordinator struct {
 	started      time.Time
 	name         string // of the node; empty outside a cluster
 	coreKey      string
+	getLine      func(context.Context) (lineage.Line, error)
 
 	mu          sync.Mutex
 	history     []adminops.BackupSet // newest first
@@ -70,7 +72,7 @@ type Coordinator struct {
 // NewCoordinator must be called before the services start. prepareUnits makes root prepare the systemd
 // units again.
 func NewCoordinator(node Node, prepareUnits func(context.Context) error, log *slog.Logger) *Coordinator {
-	c := &Coordinator{node: node, log: log, prepareUnits: prepareUnits, started: time.Now()}
+	c := &Coordinator{node: node, log: log, prepareUnits: prepareUnits, started: time.Now(), getLine: node.Core.cacheLine(false)}
 	scheduled := len(node.Config.Backup.To) > 0
 	err := markRecordingBackups(node.Core.Dir, scheduled && node.Config.Backup.Recordings)
 	if scheduled {
@@ -105,7 +107,8 @@ func (c *Coordinator) Start(group *run.Group) error {
 		d.prepare = c.prepareServices
 		for _, target := range targets {
 			getOrder := func() order { return c.buildOrder(d, c.readParts(to), target.Name) }
-			if err := schedule.startKeeper(group, target, route{to: to, node: c.name, open: d.open, getOrder: getOrder}, n.Version, c.log); err != nil {
+			r := route{to: to, node: c.name, open: d.open, getOrder: getOrder, getLine: c.getLine}
+			if err := schedule.startKeeper(group, target, r, n.Version, c.log); err != nil {
 				return err
 			}
 		}
@@ -141,6 +144,11 @@ func (c *Coordinator) sendOrders(ctx context.Context, d *writer) error {
 	defer calls.Wait()
 	deliveries := map[string]*delivery{}
 	for interval := activeInterval; run.Sleep(ctx, interval); {
+		line, err := c.getLine(ctx)
+		if err != nil { // the appliance's own backup reports it
+			interval = orderInterval
+			continue
+		}
 		parts, now := c.readParts(d.to), time.Now()
 		for service, t := range parts.assignTurns(now) {
 			last := cmp.Or(deliveries[service], &delivery{at: c.started.Add(time.Minute)}) // no overdue part precedes the first set
@@ -154,7 +162,8 @@ func (c *Coordinator) sendOrders(ctx context.Context, d *writer) error {
 				} else if t.After = last.after; now.Sub(last.at) < orderInterval {
 					return
 				}
-				if d.sendOrder(ctx, c.node.Core.Dir, service, c.buildOrder(d, parts, service)) == nil { // its health check reports a service that is down
+				o := c.buildOrder(d, parts, service)
+				if o.Line = line; d.sendOrder(ctx, c.node.Core.Dir, service, o) == nil { // its health check reports a service that is down
 					last.after, last.at = t.After, now
 				}
 			})
@@ -172,7 +181,8 @@ func (c *Coordinator) watchSets(ctx context.Context, d *writer) error {
 	var last adminops.BackupSet
 	for failing := false; run.Sleep(ctx, idleInterval); {
 		var err error
-		set := c.readParts(d.to).describeSet(d.to, c.name != "", time.Now())
+		parts := c.readParts(d.to)
+		set := parts.describeSet(d.to, c.name != "", time.Now())
 		full := slices.ContainsFunc(set.Parts, func(p adminops.BackupPart) bool { return destination.ReportsFull(p.Error) })
 		if set.State == adminops.BackupIncomplete && full && set.CreatedAt.After(repeated.at.Add(repeatWait)) {
 			repeated.set, repeated.at = set.CreatedAt, pickLater(set.CreatedAt, time.Now())
@@ -185,7 +195,7 @@ func (c *Coordinator) watchSets(ctx context.Context, d *writer) error {
 			continue
 		}
 		if last = set; set.State == adminops.BackupComplete && !isSameSet(set, d.readCompleteSet()) {
-			if err := c.finishSet(ctx, d, set); ctx.Err() != nil {
+			if err := c.finishSet(ctx, d, parts, set); ctx.Err() != nil {
 				return nil
 			} else if err != nil {
 				set.State, set.Parts = adminops.BackupIncomplete, slices.Clone(set.Parts)
@@ -200,9 +210,32 @@ func (c *Coordinator) watchSets(ctx context.Context, d *writer) error {
 	return nil
 }
 
-// finishSet makes a set whose parts are complete the one that is never pruned.
-func (c *Coordinator) finishSet(_ context.Context, d *writer, set adminops.BackupSet) error {
-	return putJSON(locateState(d.stateDir, d.to, "set.json"), set, 0o600)
+// finishSet checks and signs a set whose parts are complete, and makes it the one that is never pruned.
+// The first failure in a row begins another set.
+func (c *Coordinator) finishSet(ctx context.Context, d *writer, parts partStatuses, set adminops.BackupSet) error {
+	line, err := c.getLine(ctx)
+	m := setManifest{Line: lineage.FormatID(line.ID), Node: c.name}
+	for _, t := range c.node.ListTargets() {
+		if i := slices.IndexFunc(parts, func(p partStatus) bool { return p.service == t.Name }); i >= 0 {
+			m.addPart(t.locateBackups(c.name), parts[i])
+		}
+	}
+	if !m.Began.After(line.From) && line.From.Before(time.Now()) {
+		return nil // a restored lease has brought back the status of the parent line
+	}
+	if err == nil {
+		err = m.store(ctx, d.open, readCoreKey(c.node.Core.Dir), d.stateDir)
+	}
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err == nil:
+		err = putJSON(locateState(d.stateDir, d.to, "set.json"), set, 0o600)
+	case destination.ReadSetFailure(d.stateDir, d.to) == "":
+		c.log.Error("a backup set has failed its check; repeating it", "to", d.to, "err", err)
+		err = errors.Join(err, supervisor.RequestBackups(c.node.Core.Dir))
+	}
+	return errors.Join(err, destination.RecordSetFailure(d.stateDir, d.to, err))
 }
 
 // readCompleteSet returns the last complete set, or the zero value.

@@ -4,11 +4,12 @@ import (
 	"context"
 	"errors"
 	"io"
-	"io/fs"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -133,8 +134,6 @@ func (f *follower) resolveError(err error, direct func(destination.Place) error)
 	switch failure, ok := errors.AsType[*rpc.StatusError](err); {
 	case !ok:
 		return err
-	case failure.Status == http.StatusNotFound:
-		return fs.ErrNotExist
 	case failure.Status == http.StatusForbidden && !isBucket(f.local.In):
 		return direct(f.local)
 	default:
@@ -162,13 +161,19 @@ func (f *follower) Get(ctx context.Context, name string) (io.ReadCloser, error) 
 }
 
 // List implements destination.Place.
-func (f *follower) List(ctx context.Context) (names []string, err error) {
-	err = f.current.Load().client.Call(ctx, http.MethodGet, f.formatURL("files", ""), nil, &names)
+func (f *follower) List(ctx context.Context) ([]string, error) {
+	sizes, err := f.ListSizes(ctx)
+	return slices.Collect(maps.Keys(sizes)), err
+}
+
+// ListSizes serves destination.ListSizes.
+func (f *follower) ListSizes(ctx context.Context) (sizes map[string]int64, err error) {
+	err = f.current.Load().client.Call(ctx, http.MethodGet, f.formatURL("files", ""), nil, &sizes)
 	err = f.resolveError(err, func(p destination.Place) (err error) {
-		names, err = p.List(ctx)
+		sizes, err = destination.ListSizes(ctx, p)
 		return err
 	})
-	return names, err
+	return sizes, err
 }
 
 // Remove implements destination.Place.

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"crypto/ed25519"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/internal/control/lineage"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -29,6 +31,14 @@ type inventory struct {
 	Recordings int `json:"recordings,omitempty"`
 	// Archives is, in a backup of the recordings, the names of their copies.
 	Archives []string `json:"archives,omitempty"`
+	// Contents has, for each archive, the size and the digest of the files in it.
+	Contents []File `json:"contents,omitempty"`
+	// LostBlobs is, in the appliance's backup, the sorted blobs that had neither an original nor a copy.
+	LostBlobs []string `json:"lost_blobs,omitempty"`
+	// SigningKey is, in the appliance's backup, the key of the set's manifest and of its list of recordings.
+	SigningKey ed25519.PublicKey `json:"signing_key,omitempty"`
+	// Line becomes the parent of the line that a restore of this backup begins.
+	Line lineage.Line `json:"line,omitzero"`
 	// Trust is, in the KMS's backup, what authenticates the other parts.
 	Trust *trustList `json:"trust,omitempty"`
 }
@@ -47,6 +57,9 @@ func readInventory(staged *backup.Opened) (inv inventory, err error) {
 // collectAttachments returns the inventory and, if the target carries it, the encrypted configuration.
 func (t Target) collectAttachments() (_ map[string][]byte, err error) {
 	inv, attachments := inventory{Service: t.Name, Alone: t.alone}, map[string][]byte{}
+	if inv.Line, err = t.readLine(); err != nil {
+		return nil, err
+	}
 	if t.fillInventory != nil {
 		if err := t.fillInventory(&inv); err != nil {
 			return nil, err
@@ -76,7 +89,7 @@ func (n Node) describeCore() Target {
 		}
 	}
 	t.fillInventory = func(inv *inventory) error {
-		inv.Node, inv.Parts = readNodeName(t.Dir), []string{}
+		inv.Node, inv.Parts, inv.SigningKey = readNodeName(t.Dir), []string{}, derivePublicKey(t.signingKey)
 		for _, d := range n.Services.Enabled() {
 			inv.Parts = append(inv.Parts, d.Name)
 		}
@@ -91,9 +104,17 @@ func (n Node) describeCore() Target {
 	return t
 }
 
+// derivePublicKey returns nil for nil.
+func derivePublicKey(key ed25519.PrivateKey) ed25519.PublicKey {
+	if key == nil {
+		return nil
+	}
+	return key.Public().(ed25519.PublicKey)
+}
+
 func (n Node) describeRecordings() Target {
 	return Target{
-		Name: supervisor.Recordings, Dir: n.Core.Dir, optional: true, enabled: n.Config.Backup.Recordings,
+		Name: supervisor.Recordings, Dir: n.Core.Dir, optional: true, enabled: n.Config.Backup.Recordings, signingKey: readCoreKey(n.Core.Dir),
 		recordings: datadir.Recordings(n.Core.Dir, n.Config.Recording.Directory), stateDir: datadir.RecordingBackupState(n.Core.Dir),
 	}
 }

@@ -4,9 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
+	"log/slog"
 	"maps"
+	"net"
 	"os"
 	"time"
 
@@ -22,25 +25,29 @@ type mirror struct {
 	place  destination.Place
 	spool  string // directory for a temporary file; empty: TMPDIR
 	isCopy func(name string) bool
+	log    *slog.Logger
+
+	every     time.Duration // between scheduled backups; zero: there are none
+	stateFile string
+	state     mirrorState
 }
 
-func newMirror(to destination.Place, spool string, isCopy func(string) bool) mirror {
-	return mirror{destination.WithDeadlines(to, destination.DefaultTimeout), spool, isCopy}
+func newMirror(to destination.Place, spool string, isCopy func(string) bool) *mirror {
+	return &mirror{place: destination.WithDeadlines(to, destination.DefaultTimeout), spool: spool, isCopy: isCopy, log: slog.New(slog.DiscardHandler)}
 }
 
-func (m mirror) listCopies(ctx context.Context) (map[string]bool, error) {
-	names, err := m.place.List(ctx)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	copies := make(map[string]bool, len(names))
-	for _, name := range names {
-		copies[name] = true
-	}
-	return copies, nil
+// listCopies returns the size of each entry.
+func (m *mirror) listCopies(ctx context.Context) (map[string]int64, error) {
+	return destination.ListSizes(ctx, m.place)
 }
 
-func (m mirror) put(ctx context.Context, name string, data []byte) error {
+// isInterruption reports whether a read has failed for a reason that says nothing about the file.
+func isInterruption(err error) bool {
+	_, network := errors.AsType[*net.OpError](err)
+	return network || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, fs.ErrPermission)
+}
+
+func (m *mirror) put(ctx context.Context, name string, data []byte) error {
 	return m.upload(ctx, name, func(w io.Writer) error {
 		_, err := w.Write(data)
 		return err
@@ -48,7 +55,7 @@ func (m mirror) put(ctx context.Context, name string, data []byte) error {
 }
 
 // upload goes through a temporary file, which is what a Place uploads from.
-func (m mirror) upload(ctx context.Context, name string, write func(io.Writer) error) error {
+func (m *mirror) upload(ctx context.Context, name string, write func(io.Writer) error) error {
 	file, err := os.CreateTemp(m.spool, ".copy-*")
 	if err != nil {
 		return err
@@ -69,9 +76,9 @@ func (m mirror) upload(ctx context.Context, name string, write func(io.Writer) e
 // prune removes each unused copy once all backups that may need it are gone. It compares only the
 // times in the names of backups, so it inherits their protection against a wrong clock and keeps the
 // copies of another installation's backups.
-func (m mirror) prune(ctx context.Context, unused map[string]bool, oldest, newest time.Time) error {
+func (m *mirror) prune(ctx context.Context, unused map[string]int64, oldest, newest time.Time) error {
 	before, after := map[string]time.Time{}, map[string]time.Time{}
-	if unused[deletionsName] {
+	if _, found := unused[deletionsName]; found {
 		content, err := m.place.Get(ctx, deletionsName)
 		if err != nil {
 			return err
@@ -107,11 +114,20 @@ func (m mirror) prune(ctx context.Context, unused map[string]bool, oldest, newes
 	return m.put(ctx, deletionsName, text)
 }
 
-// expire prunes the mirror according to the backups of a service that remain.
-func (m mirror) expire(ctx context.Context, backups destination.Place, service string, unused map[string]bool) error {
-	names, err := listNames(ctx, backups, service)
-	if err != nil || len(names) == 0 {
-		return err
+// expire prunes the entries that are not in use, according to the backups of a service that remain.
+func (m *mirror) expire(ctx context.Context, backups destination.Place, service string, used []File, entries map[string]int64) error {
+	for _, f := range used {
+		delete(entries, f.Name)
 	}
-	return m.prune(ctx, unused, names[len(names)-1].Made, names[0].Made)
+	if len(entries) == 0 {
+		return nil
+	}
+	names, err := listNames(ctx, backups, service)
+	if len(names) > 0 {
+		err = m.prune(ctx, entries, names[len(names)-1].Made, names[0].Made)
+	}
+	if err != nil {
+		return fmt.Errorf("remove the copies of deleted files: %w", err)
+	}
+	return nil
 }

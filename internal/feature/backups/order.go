@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/internal/control/lineage"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
@@ -32,8 +34,9 @@ const (
 // recipients, because the appliance must not be able to read the backup.
 type order struct {
 	turn
-	To  string `json:"to"`
-	Pin string `json:"pin,omitempty"` // the service's part of the last complete set
+	To   string       `json:"to"`
+	Pin  string       `json:"pin,omitempty"` // the service's part of the last complete set
+	Line lineage.Line `json:"line,omitzero"`
 	// CoreKey and Last are for the KMS's trust list. A unit believes only what concerns the appliance.
 	CoreKey string                `json:"core_key,omitempty"`
 	Last    map[string]signedPart `json:"last,omitempty"`
@@ -66,8 +69,6 @@ func (d *writer) newOrderHandler(service string, o order) http.HandlerFunc {
 			return
 		}
 		switch err := d.serveFiles(w, r, service); {
-		case errors.Is(err, fs.ErrNotExist) && r.URL.Path == "/files":
-			w.WriteHeader(http.StatusNotFound)
 		case errors.Is(err, fs.ErrPermission):
 			http.Error(w, err.Error(), http.StatusForbidden)
 		case err != nil:
@@ -86,11 +87,11 @@ func (d *writer) serveFiles(w http.ResponseWriter, r *http.Request, service stri
 	case err != nil:
 		return err
 	case r.URL.Path == "/files":
-		names, err := files.List(ctx)
+		sizes, err := destination.ListSizes(ctx, files)
 		if err != nil {
 			return err
 		}
-		return json.NewEncoder(w).Encode(names)
+		return json.NewEncoder(w).Encode(sizes)
 	case parsed.Of != service || parsed.String() != name:
 		return fmt.Errorf("%q is not a backup of %s", name, service)
 	case r.Method == http.MethodPut:

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 	"io/fs"
 	"os"
@@ -16,7 +17,6 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
@@ -33,10 +33,38 @@ var archiveName = lazyregexp.New(`^([0-9]{8}T[0-9]{6}Z-[\w.-]+)\.[0-9a-f]{16}\.t
 // recordingMirror copies each finished recording to a destination, as an encrypted tar archive. The
 // backups of its target only list the archives, so that a restore omits deleted recordings.
 type recordingMirror struct {
-	mirror
+	*mirror
 	target     Target
 	recipients []age.Recipient
-	listed     []string // by the last backup
+	listed     []File // the contents of the archives in the last backup
+}
+
+// archiveRecord describes a recording and its copy. Each encryption yields another ciphertext, so a set lists
+// the content, which a replacement keeps. The scheduled check has no key, and reads the ciphertext.
+type archiveRecord struct {
+	Content File `json:"content"`
+	Copy    File `json:"copy,omitzero"`
+}
+
+// digester measures and hashes what is written to it.
+type digester struct {
+	sum  hash.Hash
+	size int64
+}
+
+func newDigester() *digester { return &digester{sum: sha256.New()} }
+
+// Write implements io.Writer.
+func (d *digester) Write(p []byte) (int, error) {
+	d.size += int64(len(p))
+	return d.sum.Write(p)
+}
+
+// beginFile separates the files of a recording.
+func (d *digester) beginFile(h *tar.Header) { fmt.Fprintf(d.sum, "%s\x00%d\x00", h.Name, h.Size) }
+
+func (d *digester) describe(name string) File {
+	return File{name, d.size, fmt.Sprintf("%x", d.sum.Sum(nil))}
 }
 
 func newRecordingMirror(target Target, to destination.Place, spool string, recipients []age.Recipient) *recordingMirror {
@@ -53,8 +81,7 @@ func markRecordingBackups(dataDir string, enabled bool) error {
 }
 
 // listFiles returns the files of a recording, and none if it is running or has been deleted.
-func (m *recordingMirror) listFiles(id string) (files []fs.FileInfo, _ error) {
-	dir := filepath.Join(m.target.recordings, id)
+func (m *recordingMirror) listFiles(dir string) (files []fs.FileInfo, _ error) {
 	var manifest struct{ State string }
 	if text, err := os.ReadFile(filepath.Join(dir, "manifest.json")); err == nil && json.Unmarshal(text, &manifest) == nil && manifest.State == "recording" {
 		return nil, nil
@@ -84,211 +111,121 @@ func (m *recordingMirror) formatArchiveName(id string, files []fs.FileInfo) stri
 	return fmt.Sprintf("%s.%x.tar.age", id, sum.Sum(nil)[:8])
 }
 
+// locateRecording returns the directory that belongs to an archive.
+func (m *recordingMirror) locateRecording(archive string) string {
+	return filepath.Join(m.target.recordings, archiveName().FindStringSubmatch(archive)[1])
+}
+
+// fillInventory lists the finished recordings. One that exceeds hashBudget has its digest in a later set.
 func (m *recordingMirror) fillInventory(inv *inventory) error {
 	entries, err := os.ReadDir(m.target.recordings)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	start, records := time.Now(), map[string]archiveRecord{}
 	for _, entry := range entries {
 		if !entry.IsDir() || !m.isCopy(m.formatArchiveName(entry.Name(), nil)) {
 			continue
 		}
-		files, err := m.listFiles(entry.Name())
+		files, err := m.listFiles(filepath.Join(m.target.recordings, entry.Name()))
 		if err != nil {
 			return err
 		}
-		if len(files) > 0 {
-			inv.Archives = append(inv.Archives, m.formatArchiveName(entry.Name(), files))
+		if len(files) == 0 {
+			continue
 		}
+		name := m.formatArchiveName(entry.Name(), files)
+		record := m.state.Recordings[name]
+		if record.Content.SHA256 == "" && (m.every == 0 || time.Since(start) < hashBudget) {
+			record.Content, _ = m.writeTar(context.Background(), io.Discard, name) // the copy reports a failure
+		}
+		record.Content.Name, record.Content.Size = name, 0
+		for _, file := range files {
+			record.Content.Size += file.Size()
+		}
+		records[name] = record
+		inv.Archives, inv.Contents = append(inv.Archives, name), append(inv.Contents, record.Content)
 	}
-	m.listed = inv.Archives
+	m.listed, m.state.Recordings = inv.Contents, records
 	return nil
 }
 
-// update copies the listed recordings that the mirror lacks, until the deadline if there is one. One
-// that fails does not hold up the others. It returns the other entries of the mirror.
-func (m *recordingMirror) update(ctx context.Context, deadline time.Time) (unused map[string]bool, err error) {
-	if unused, err = m.listCopies(ctx); err != nil {
+// update copies the listed recordings that have no intact copy. It returns the entries that the mirror had.
+func (m *recordingMirror) update(ctx context.Context) (sizes map[string]int64, err error) {
+	if sizes, err = m.listCopies(ctx); err != nil {
 		return nil, err
 	}
-	var remaining int
-	for _, name := range m.listed {
-		if unused[name] {
-			delete(unused, name)
-		} else if ctx.Err() != nil || !deadline.IsZero() && time.Now().After(deadline) {
-			remaining++
-		} else if failure := m.copyRecording(ctx, name); failure != nil {
-			remaining, err = remaining+1, failure
+	copies := make([]File, len(m.listed))
+	for i, content := range m.listed {
+		if copies[i] = m.state.Recordings[content.Name].Copy; copies[i].Name == "" {
+			// Of a copy that this machine has not made, only the least size is known.
+			copies[i] = File{Name: content.Name, Size: max(sizes[content.Name], content.Size+1)}
 		}
 	}
-	if remaining > 0 {
-		err = errors.Join(fmt.Errorf("%d of %d recordings are not copied yet", remaining, len(m.listed)), err)
+	t := m.synchronize(ctx, copies, sizes, m.copyRecording)
+	err = t.explainPending(len(copies), "recordings")
+	for _, content := range m.listed {
+		if containsSorted(t.lost, content.Name) || content.checkDigest(m.state.Recordings[content.Name].Content.SHA256) != nil {
+			err = errors.Join(err, fmt.Errorf("the recording %q was changed or removed after this set listed it; the next set corrects that", content.Name))
+		}
 	}
-	return unused, err
+	return sizes, err
 }
 
 // follow brings the mirror up to date after a scheduled backup.
-func (m *recordingMirror) follow(ctx context.Context, budget time.Duration) error {
-	unused, err := m.update(ctx, time.Now().Add(budget))
-	if err != nil {
-		return err
+func (m *recordingMirror) follow(ctx context.Context) error {
+	if m.listed == nil { // the backup may have failed before it listed them
+		if err := m.fillInventory(&inventory{}); err != nil {
+			return err
+		}
 	}
-	return m.expire(ctx, m.place, m.target.Name, unused)
+	sizes, err := m.update(ctx)
+	return errors.Join(err, m.saveState(), m.expire(ctx, m.place, m.target.Name, m.listed, sizes))
 }
 
-func (m *recordingMirror) copyRecording(ctx context.Context, name string) error {
-	id := archiveName().FindStringSubmatch(name)[1]
-	err := m.upload(ctx, name, func(spool io.Writer) error {
-		return m.target.asOwner(func() error { return m.writeArchive(ctx, spool, id) })
+func (m *recordingMirror) copyRecording(ctx context.Context, f File) error {
+	if free, ok := atomicfile.Free(m.spool); ok && free < f.Size+spoolReserve {
+		return fmt.Errorf("%s has too little free space for a temporary copy of %s", m.spool, f.Name)
+	}
+	var content File
+	ciphertext := newDigester()
+	err := m.upload(ctx, f.Name, func(spool io.Writer) error {
+		sealed, err := age.Encrypt(io.MultiWriter(spool, ciphertext), m.recipients...)
+		if err != nil {
+			return err
+		}
+		return m.target.asOwner(func() (err error) {
+			content, err = m.writeTar(ctx, sealed, f.Name)
+			return errors.Join(err, sealed.Close())
+		})
 	})
-	if _, gone := os.Stat(filepath.Join(m.target.recordings, id)); errors.Is(gone, fs.ErrNotExist) {
-		return nil // it was deleted, or moved to the bucket
+	if err == nil {
+		m.state.Recordings[f.Name] = archiveRecord{content, ciphertext.describe(f.Name)}
 	}
 	return err
 }
 
-func (m *recordingMirror) writeArchive(ctx context.Context, w io.Writer, id string) error {
-	files, err := m.listFiles(id)
-	if len(files) == 0 {
-		return cmp.Or(err, fs.ErrNotExist)
+// writeTar writes the plaintext of an archive, and describes its content.
+func (m *recordingMirror) writeTar(ctx context.Context, w io.Writer, name string) (File, error) {
+	dir := m.locateRecording(name)
+	files, err := m.listFiles(dir)
+	if err != nil || m.formatArchiveName(filepath.Base(dir), files) != name { // changed, deleted, or moved to the bucket
+		return File{}, cmp.Or(err, errNoOriginal)
 	}
-	sealed, err := age.Encrypt(w, m.recipients...)
-	if err != nil {
-		return err
-	}
-	entries := tar.NewWriter(sealed)
+	entries, sum := tar.NewWriter(w), newDigester()
 	for _, info := range files {
-		if free, ok := atomicfile.Free(m.spool); ok && free < info.Size()+spoolReserve {
-			return fmt.Errorf("%s has too little free space for a temporary copy of recording %s", m.spool, id)
-		}
-		file, err := os.Open(filepath.Join(m.target.recordings, id, info.Name()))
+		file, err := os.Open(filepath.Join(dir, info.Name()))
 		if err != nil {
-			return err
+			return File{}, err
 		}
-		if err = entries.WriteHeader(&tar.Header{Name: info.Name(), Mode: 0o600, Size: info.Size(), ModTime: info.ModTime()}); err == nil {
-			_, err = io.CopyN(entries, file, info.Size())
+		header := &tar.Header{Name: info.Name(), Mode: 0o600, Size: info.Size(), ModTime: info.ModTime()}
+		sum.beginFile(header)
+		if err = entries.WriteHeader(header); err == nil {
+			_, err = io.CopyN(io.MultiWriter(entries, sum), file, info.Size())
 		}
 		if err := errors.Join(err, file.Close(), ctx.Err()); err != nil {
-			return err
+			return File{}, err
 		}
 	}
-	return errors.Join(entries.Close(), sealed.Close())
-}
-
-// restoreRecording unpacks an archive, unless its recording is in place.
-func (m *recordingMirror) restoreRecording(ctx context.Context, name string, identities []age.Identity) error {
-	dir := filepath.Join(m.target.recordings, archiveName().FindStringSubmatch(name)[1])
-	if _, err := os.Lstat(dir); err == nil {
-		return nil
-	}
-	if err := m.createDirectory(); err != nil {
-		return err
-	}
-	content, err := m.place.Get(ctx, name)
-	if err != nil {
-		return err
-	}
-	defer content.Close()
-	plain, err := age.Decrypt(content, identities...)
-	if err != nil {
-		return err
-	}
-	return m.target.asOwner(func() error {
-		staging := filepath.Join(m.target.recordings, ".restore")
-		if err := errors.Join(os.RemoveAll(staging), os.Mkdir(staging, 0o700)); err != nil {
-			return err
-		}
-		defer os.RemoveAll(staging)
-		if err := unpackRecording(plain, staging); err != nil {
-			return err
-		}
-		return errors.Join(atomicfile.Sync(staging), os.Rename(staging, dir), atomicfile.Sync(m.target.recordings))
-	})
-}
-
-func (m *recordingMirror) createDirectory() error {
-	if err := m.target.asOwner(func() error { return os.MkdirAll(m.target.recordings, 0o700) }); err != nil {
-		return fmt.Errorf("%w; create that directory for the appliance's user", err)
-	}
-	return nil
-}
-
-func unpackRecording(plain io.Reader, dir string) error {
-	for entries := tar.NewReader(plain); ; {
-		header, err := entries.Next()
-		if errors.Is(err, io.EOF) {
-			_, err = io.Copy(io.Discard, plain) // authenticates the last chunk
-			return err
-		} else if err != nil {
-			return err
-		}
-		if header.Typeflag != tar.TypeReg || !filepath.IsLocal(header.Name) {
-			return fmt.Errorf("invalid entry %q", header.Name)
-		}
-		file, err := os.OpenFile(filepath.Join(dir, header.Name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-		if err != nil {
-			return err
-		}
-		_, err = io.Copy(file, entries)
-		if err := errors.Join(err, file.Sync(), file.Close(), os.Chtimes(file.Name(), header.ModTime, header.ModTime)); err != nil {
-			return err
-		}
-	}
-}
-
-// restoreRecordings restores or verifies the recordings of the set. Those of all nodes of a cluster come
-// to this one, unless a node is named.
-func (r *restorer) restoreRecordings(ctx context.Context, target Target) error {
-	catalogs, err := r.openNodeCatalogs(ctx, target)
-	if r.recordingLists = len(catalogs); err == nil && len(catalogs) == 0 && target.enabled {
-		r.reportMissing(target)
-	}
-	for _, c := range catalogs {
-		err = errors.Join(err, r.restoreArchives(ctx, target, c))
-	}
-	if err != nil && !r.cfg.Verify {
-		err = fmt.Errorf("%w; the rest is restored, and --files-only repeats this step", err)
-	}
-	return err
-}
-
-func (r *restorer) restoreArchives(ctx context.Context, target Target, c *catalog) error {
-	from, err := c.openFiles(ctx, r.window.selectPart(c.names))
-	if err != nil {
-		return err
-	}
-	defer from.close()
-	staged, inv, err := from.unpack("", target.kind(), r.identities)
-	if err == nil {
-		err = staged.Close()
-	}
-	if err != nil {
-		return err
-	}
-	m := newRecordingMirror(target, c.place, "", nil)
-	if c.manual != "" {
-		m.place = place.Folder{In: r.cfg.From, Name: target.Name}
-	}
-	copies, err := m.listCopies(ctx)
-	if err != nil {
-		return err
-	}
-	var found int
-	for _, name := range inv.Archives {
-		if !copies[name] || !m.isCopy(name) {
-			r.reportDefect("the recording %q is missing from the backup", name)
-			continue
-		}
-		if !r.cfg.Verify {
-			if failure := m.restoreRecording(ctx, name, r.identities); failure != nil {
-				err = errors.Join(err, fmt.Errorf("restore %s: %w", name, failure))
-				continue
-			}
-		}
-		found++
-	}
-	if len(inv.Archives) > 0 {
-		fmt.Fprintf(r.out, "%s: %d of %d directories of recordings are present\n", from.name, found, len(inv.Archives))
-	}
-	return err
+	return sum.describe(name), entries.Close()
 }

@@ -113,9 +113,15 @@ func (r *restorer) reportParts(targets []Target, made time.Time) {
 			r.reportMissing(targets[i])
 		case !j.staged.Manifest.Made.Before(made):
 		case part == kmsName:
+			if r.set.SigningKey != nil && !r.set.Alone {
+				r.defects++
+			}
 			fmt.Fprintf(r.out, "warning: the backup of the KMS is %v older than the appliance's: keys that were created in between are lost\n",
 				made.Sub(j.staged.Manifest.Made).Round(time.Millisecond))
 		default:
+			if r.set.SigningKey != nil && !r.set.Alone && j.target.hasDatabase() && (r.set.Node == "" || !j.target.optional) {
+				r.defects++ // the KMS would have waited for this part
+			}
 			fmt.Fprintf(r.out, "warning: the backup of %q is older than the set: its changes after %s are lost\n", part, formatTime(j.staged.Manifest.Made))
 		}
 	}

@@ -26,6 +26,7 @@ type RestoreConfig struct {
 	From        string    // a file, a directory or the URL of a bucket
 	Full        string    // the full backup that an incremental file is based on; empty: next to From
 	At          time.Time // the latest backup to select from a directory or bucket; zero: now
+	Line        string    // the line of backups to select; empty: the newest, unless another overlaps it
 	Credentials string    // file with the ID:SECRET for a bucket; empty: the environment variable
 	SealKey     string    // file with the seal key of the KMS, to check and install; optional
 	Verify      bool      // only verify the backup
@@ -53,6 +54,7 @@ type restorer struct {
 	identities  []age.Identity
 	credentials string
 
+	lines          *lineSelection // nil until a catalog has scheduled backups
 	window         window
 	set            inventory     // of the appliance's backup
 	jobs           []*restoreJob // staged, the appliance's first
@@ -70,6 +72,8 @@ func newRestorer(c RestoreConfig, out io.Writer) (r *restorer, err error) {
 		return nil, errors.New("--full needs a file in --from")
 	case !c.FromDestination() && !c.At.IsZero():
 		return nil, errors.New("--at needs a directory or a bucket in --from")
+	case !c.FromDestination() && c.Line != "":
+		return nil, errors.New("--line needs a directory or a bucket in --from")
 	case !c.FromDestination() && c.Node != "":
 		return nil, errors.New("--node needs a directory or a bucket in --from")
 	}
@@ -111,6 +115,12 @@ func Restore(ctx context.Context, c RestoreConfig, targets []Target, out io.Writ
 	if err := r.stageSet(ctx, targets); err != nil {
 		return err
 	}
+	if err := r.checkManifests(ctx); err != nil {
+		r.reportDefect("cannot read the manifests: %v", err)
+	}
+	if err := r.beginLine(); err != nil {
+		return err
+	}
 	for i, j := range r.jobs {
 		if err := j.apply(ctx, out); err != nil {
 			if i > 0 && !c.Verify {
@@ -119,7 +129,7 @@ func Restore(ctx context.Context, c RestoreConfig, targets []Target, out io.Writ
 			return err
 		}
 	}
-	err = r.restoreFiles(ctx, targets)
+	err = errors.Join(r.shareLine(ctx), r.restoreFiles(ctx, targets))
 	if err == nil && len(r.jobs)+r.recordingLists == 0 {
 		return fmt.Errorf("restore: %s has no keys or recordings of node %s", c.From, c.Node)
 	}

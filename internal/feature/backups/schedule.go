@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/internal/control/lineage"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -83,7 +84,8 @@ func (s Schedule) Start(group *run.Group, target Target, version string, log *sl
 	for _, to := range s.To {
 		d, err := s.openWriter(to, target, "")
 		if err == nil {
-			err = s.startKeeper(group, target, route{to: to, open: d.open, getOrder: func() order { return order{} }}, version, log)
+			r := route{to: to, open: d.open, getOrder: func() order { return order{} }, getLine: target.cacheLine(true)}
+			err = s.startKeeper(group, target, r, version, log)
 		}
 		if err != nil {
 			return err
@@ -110,6 +112,7 @@ func (s Schedule) startFollowers(group *run.Group, service Target, dataDir, vers
 				}
 			}
 			r := route{to: to, node: node, open: func(string) (destination.Place, error) { return f, nil }, getOrder: f.getOrder, follower: f}
+			r.getLine = func(context.Context) (lineage.Line, error) { return f.getOrder().Line, nil }
 			if err := s.startKeeper(group, target, r, version, log); err != nil {
 				return err
 			}
@@ -127,41 +130,14 @@ type route struct {
 	to, node string
 	open     func(dir string) (destination.Place, error)
 	getOrder func() order
+	getLine  func(context.Context) (lineage.Line, error)
 	follower *follower // nil in the process that writes
 }
 
 // startKeeper runs the backups of a target. Of the nodes that share a PostgreSQL database, one at a time does.
 func (s Schedule) startKeeper(group *run.Group, target Target, r route, version string, log *slog.Logger) error {
-	keys, err := s.parseKeys()
+	cfg, err := s.configureKeeper(target, r, version, log)
 	if err != nil {
-		return err
-	}
-	stateDir, dir := cmp.Or(target.stateDir, datadir.BackupState(target.Dir)), target.locateBackups(r.node)
-	files, err := r.open(dir)
-	if err := errors.Join(err, os.MkdirAll(stateDir, 0o700)); err != nil {
-		return err
-	}
-	if target.hasDatabase() {
-		target.sealedFile = s.locateConfiguration(target.Dir)
-		s.removeOtherConfigurations(target.Dir)
-	}
-	cfg := regular.Config{
-		Of: target.Name, Source: target.source(version), Place: files, Where: r.to, Keys: keys,
-		Dir: stateDir, Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log, Generation: dir + " " + s.hashKeys(),
-		Retain: func() time.Time { return r.getOrder().Retain }, Pin: func() string { return r.getOrder().Pin },
-	}
-	if r.follower != nil || target.recordings != "" {
-		cfg.Follow = func() time.Time { return r.getOrder().After }
-	} else {
-		cfg.RequestFile = datadir.BackupRequest(target.Dir)
-	}
-	if !target.hasDatabase() {
-		cfg.Full = 0 // files are in every backup
-	}
-	if target.recordings != "" {
-		scheduleRecordings(&cfg, target, version)
-	}
-	if err := scheduleBlobCopies(&cfg, target, r.open, log); err != nil {
 		return err
 	}
 	keeper, err := regular.Open(cfg)
@@ -180,6 +156,41 @@ func (s Schedule) startKeeper(group *run.Group, target Target, r route, version 
 	return nil
 }
 
+func (s Schedule) configureKeeper(target Target, r route, version string, log *slog.Logger) (cfg regular.Config, _ error) {
+	keys, err := s.parseKeys()
+	if err != nil {
+		return cfg, err
+	}
+	stateDir, dir := cmp.Or(target.stateDir, datadir.BackupState(target.Dir)), target.locateBackups(r.node)
+	files, err := r.open(dir)
+	if err := errors.Join(err, os.MkdirAll(stateDir, 0o700)); err != nil {
+		return cfg, err
+	}
+	if target.hasDatabase() {
+		target.sealedFile = s.locateConfiguration(target.Dir)
+		s.removeOtherConfigurations(target.Dir)
+	}
+	cfg = regular.Config{
+		Of: target.Name, Source: target.source(version), Place: files, Where: r.to, Keys: keys,
+		Dir: stateDir, Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log, Generation: dir + " " + s.hashKeys(),
+		Retain: func() time.Time { return r.getOrder().Retain }, Pin: func() string { return r.getOrder().Pin },
+	}
+	if r.follower != nil || target.recordings != "" {
+		cfg.Follow = func() time.Time { return r.getOrder().After }
+	} else {
+		cfg.RequestFile = datadir.BackupRequest(target.Dir)
+	}
+	if !target.hasDatabase() {
+		cfg.Full = 0 // files are in every backup
+	}
+	if target.recordings != "" {
+		scheduleRecordings(&cfg, target, version)
+	}
+	cfg.Internal.GetLine, cfg.Internal.DetectOverlap = r.getLine, cfg.Follow == nil
+	err = scheduleBlobCopies(&cfg, target, r.open, log)
+	return cfg, err
+}
+
 func scheduleBlobCopies(cfg *regular.Config, target Target, open func(dir string) (destination.Place, error), log *slog.Logger) error {
 	if target.OpenBlobs == nil {
 		return nil
@@ -189,15 +200,26 @@ func scheduleBlobCopies(cfg *regular.Config, target Target, open func(dir string
 		return err
 	}
 	mirror, err := openMirror(target, to, cfg.Dir)
-	cfg.Supplement = func(ctx context.Context) error { return mirror.follow(ctx, cfg.Place, cfg.Every/2, log) }
-	return err
+	if err != nil {
+		return err
+	}
+	mirror.schedule(cfg.Where, cfg.Every, log)
+	describeSet := target.fillInventory
+	target.fillInventory = func(inv *inventory) error {
+		inv.LostBlobs = mirror.state.Lost
+		return describeSet(inv)
+	}
+	cfg.Source = target.source(cfg.Source.Program)
+	cfg.Supplement = func(ctx context.Context) error { return mirror.follow(ctx, cfg.Place) }
+	return nil
 }
 
 func scheduleRecordings(cfg *regular.Config, target Target, version string) {
-	m, budget := newRecordingMirror(target, cfg.Place, cfg.Dir, cfg.Keys), cfg.Every/2
+	m := newRecordingMirror(target, cfg.Place, cfg.Dir, cfg.Keys)
+	m.schedule(cfg.Where, cfg.Every, cfg.Log)
 	target.fillInventory = m.fillInventory
 	cfg.Source = target.source(version)
-	cfg.Supplement = func(ctx context.Context) error { return m.follow(ctx, budget) }
+	cfg.Supplement = m.follow
 }
 
 // awaitDatabase waits while the database is the empty replacement of a lost one, whose backups would

@@ -16,7 +16,6 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/place"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
@@ -76,7 +75,7 @@ func (n Node) WriteSet(ctx context.Context, secret Secret, dir string, out io.Wr
 			t.configuration = sealed
 		}
 		part := WriteConfig{Output: filepath.Join(dir, t.Name+".age"), Version: n.Version}
-		if t.Name != supervisor.Core {
+		if t.signingKey == nil {
 			t.signingKey = seed.deriveKey(t.Name)
 		}
 		if t.signingKey != nil {
@@ -113,7 +112,7 @@ func (c WriteConfig) writeRecordings(ctx context.Context, target Target, recipie
 	if err := c.writePart(ctx, target, recipients, io.Discard); err != nil {
 		return err
 	}
-	if _, err := m.update(ctx, time.Time{}); err != nil {
+	if _, err := m.update(ctx); err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "%s: %d directories of recordings\n", c.Output, len(m.listed))

@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
@@ -52,17 +53,26 @@ func newBackupAdmin(cfg *Config) *backupAdmin {
 func (b *backupAdmin) ListStatus() (list []adminops.BackupStatus) {
 	for _, process := range b.cfg.Services.Descriptors().ListBackupStates(b.cfg.DataDir) {
 		for _, to := range b.cfg.Settings.Backup.To {
-			s, err := regular.Read(process.Dir, to)
+			s, err := readBackupStatus(process, to)
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				s.Why = "cannot read the status: " + oneline.Format(err)
 			}
 			list = append(list, adminops.BackupStatus{
 				Service: process.Name, Destination: to, LastBackupAt: s.Made, LastAttemptAt: s.Tried, File: s.File, Bytes: s.Bytes,
-				Failures: s.Failures, Error: s.Why, VerifiedAt: s.Proved, VerifyError: s.Doubt,
+				Failures: s.Failures, Error: s.Why, VerifiedAt: s.Proved, VerifyError: s.Doubt, Overlap: s.Overlap,
 			})
 		}
 	}
 	return list
+}
+
+// readBackupStatus counts the failure of a whole set as one of the appliance.
+func readBackupStatus(process supervisor.BackupState, to string) (regular.Status, error) {
+	s, err := regular.Read(process.Dir, to)
+	if s.Why == "" && process.Name == supervisor.Core {
+		s.Why = destination.ReadSetFailure(process.Dir, to)
+	}
+	return s, err
 }
 
 // ListSets implements adminops.Backups.

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/tlscert"
@@ -69,7 +68,7 @@ func Examine(cfg config.Config, dir string, e Examination) []doctor.Line {
 func examineBackups(cfg config.Backup, processes []supervisor.BackupState) (out []doctor.Backup) {
 	for _, process := range processes {
 		for _, to := range cfg.To {
-			s, err := regular.Read(process.Dir, to)
+			s, err := readBackupStatus(process, to)
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				continue
 			}

@@ -80,6 +80,12 @@ func isSealKeyBesideData(kms string) bool {
 // whose destination lacks its marker.
 func listBackupFindings(backups []adminops.BackupStatus, cfg config.Backup, now time.Time) (findings []health.Fault) {
 	for _, b := range backups {
+		if b.Overlap != "" {
+			findings = append(findings, health.Fault{
+				Kind: health.BackupLinesOverlap, Subject: "backup lines", Found: b.Destination + ": " + b.Overlap,
+				Remedy: "stop the copy that your users do not work on; this clears after three backup intervals. Use `sotto restore --trial` for drills",
+			})
+		}
 		if strings.Contains(b.Error, destination.ErrNoMarker.Error()) {
 			found, remedy, _ := strings.Cut(b.Error, "; ")
 			findings = append(findings, health.Fault{

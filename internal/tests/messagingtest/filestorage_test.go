@@ -55,7 +55,7 @@ func TestFilesInManualBackups(t *testing.T) {
 	must.Succeed(t, lab.Stop())
 	mirror, restore := filepath.Join(dir, "message-files"), []string{"restore", "--key-file", key, "--from", filepath.Join(dir, "2.age")}
 	must.Succeed(t, errors.Join(os.RemoveAll(filepath.Join(lab.DataDir, "files")), os.Rename(mirror, mirror+".away")))
-	expectCommandOutput(t, lab, "warning: 3 blobs are not in", append(restore, "--force")...)
+	expectCommandOutput(t, lab, "warning: 3 blobs are not intact", append(restore, "--force")...)
 	must.Succeed(t, lab.Restart(must.Context(t)))
 	_, err := downloadFile(t, space, first)
 	expectCode(t, err, wire.CodeNotFound)

@@ -43,8 +43,6 @@ var (
 	claimFile      = Domain.Query(`UPDATE msg_file SET state = 'sent', sequence = ? WHERE id = ?`)
 	releaseMessage = Domain.Query(`UPDATE msg_file SET state = 'released' WHERE space = ? AND sequence = ? AND state = 'sent'`)
 	releaseUploads = Domain.Query(`UPDATE msg_file SET state = 'released' WHERE owner = ? AND state = 'unsent'`)
-	listBlobs      = Domain.Query(`SELECT c.file, c.position, c.name, f.size FROM msg_chunk c JOIN msg_file f ON f.id = c.file
-		WHERE f.state <> 'released' AND (c.file, c.position) > (?, ?) ORDER BY c.file, c.position LIMIT 1000`)
 )
 
 // Config configures a Service.
@@ -171,35 +169,6 @@ func (s *Service) reportStoreError(ctx context.Context, err error) error {
 		s.cfg.Log.Error("file storage failed", "err", err)
 	}
 	return wire.Errorf(wire.CodeUnavailable, "the file storage is unavailable; repeat the request")
-}
-
-// WalkBlobs calls visit, outside any transaction, for each blob that a backup needs.
-func WalkBlobs(ctx context.Context, db spaces.Database, visit func(name blobs.Name, size int64) error) error {
-	type chunk struct {
-		file, name      string
-		index, fileSize int64
-	}
-	for last := (chunk{}); ; {
-		var page []chunk
-		if err := db.View(ctx, func(tx *store.Tx) (err error) {
-			page, err = store.All(tx, listBlobs, []any{last.file, last.index}, func(row store.Row) (c chunk, err error) {
-				err = row.Scan(&c.file, &c.index, &c.name, &c.fileSize)
-				return c, err
-			})
-			return err
-		}); err != nil || len(page) == 0 {
-			return err
-		}
-		for _, last = range page {
-			name := blobs.Name(last.name)
-			if !name.Valid() {
-				return errors.New("files: the database has an invalid blob name")
-			}
-			if err := visit(name, measureBlob(last.fileSize, last.index)); err != nil {
-				return err
-			}
-		}
-	}
 }
 
 func measureBlob(fileSize, index int64) int64 {

@@ -260,8 +260,9 @@ func TestSweep(t *testing.T) {
 		f.expectBlobs(2)
 		f.expect(failure(f.send(alice, group, "late", 3)), wire.CodeUploadMissing)
 		f.expect(errors.Join(failure(f.send(alice, group, "in time", 4)), failure(f.get(bob, group, 2, 0))), "")
-		listed := 0
-		f.expect(files.WalkBlobs(f.Context(), f.db, func(blobs.Name, int64) error { listed++; return nil }), "")
+		list, err := files.ListBlobs(f.Context(), f.db, 3)
+		f.expect(err, "")
+		listed := len(list)
 		if stats := f.Stats(); listed != 2 || stats.Abandoned != 1 || stats.Removed != 3 {
 			f.Errorf("%d blobs listed, %+v", listed, stats)
 		}

@@ -2,6 +2,8 @@ package files
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -27,7 +29,7 @@ var (
 	insertFile  = Domain.Query(`INSERT INTO msg_file (id, space, sequence, owner, size, charge, received, state, updated) VALUES (?, ?, 0, ?, ?, ?, 0, 'unsent', ?)`)
 	sumAccount  = Domain.Query(`SELECT CAST(COALESCE(SUM(charge), 0) AS BIGINT), COUNT(CASE WHEN state = 'unsent' THEN 1 END) FROM msg_file WHERE owner = ? AND state <> 'released'`)
 	sumTotal    = Domain.Query(`SELECT CAST(COALESCE(SUM(charge), 0) AS BIGINT) FROM msg_file WHERE state <> 'released'`)
-	insertChunk = Domain.Query(`INSERT INTO msg_chunk (file, position, name) VALUES (?, ?, ?)`)
+	insertChunk = Domain.Query(`INSERT INTO msg_chunk (file, position, name, digest) VALUES (?, ?, ?, ?)`)
 	countChunk  = Domain.Query(`UPDATE msg_file SET received = received + 1, updated = ? WHERE id = ?`)
 	releaseFile = Domain.Query(`UPDATE msg_file SET state = 'released' WHERE id = ?`)
 	getChunk    = Domain.Query(`SELECT name FROM msg_chunk WHERE file = ? AND position = ?`)
@@ -114,7 +116,8 @@ func (s *Service) PutChunk(ctx context.Context, who Requester, c Chunk, content 
 	if err := s.cfg.CheckStorage(length); err != nil {
 		return s.countQuotaRefusal(err)
 	}
-	name, body := blobs.NewName(c.File), &requestBody{Reader: content}
+	sum := sha256.New()
+	name, body := blobs.NewName(c.File), &requestBody{Reader: io.TeeReader(content, sum)}
 	if err := s.cfg.Store.Put(ctx, name, body, length); body.failed.Load() {
 		return wire.Errorf(wire.CodeUnavailable, "the chunk did not arrive in full; repeat the request")
 	} else if err != nil {
@@ -127,7 +130,7 @@ func (s *Service) PutChunk(ctx context.Context, who Requester, c Chunk, content 
 		if err := check(tx); err != nil || stored {
 			return err
 		}
-		if _, err := tx.Exec(insertChunk, c.File, c.Index, string(name)); err != nil {
+		if _, err := tx.Exec(insertChunk, c.File, c.Index, string(name), hex.EncodeToString(sum.Sum(nil))); err != nil {
 			return err
 		}
 		_, err := tx.Exec(countChunk, store.Micros(s.cfg.Now()), c.File)

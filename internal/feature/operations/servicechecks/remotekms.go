@@ -28,6 +28,8 @@ func describeKMSBackups(kind health.Kind) []health.Fault {
 		f.Remedy = "start that KMS with --backup-key and --backup-to, and keep a copy of its seal key"
 	case health.BackupFailed:
 		f.Found = "its last backup or test restore failed"
+	case health.BackupLinesOverlap:
+		f.Found, f.Remedy = "another copy of it backs up to the same destination", "stop the copy that is not in use"
 	case health.BackupMissing:
 		f.Found, f.Grace = "it has missed three backups in a row", time.Hour // a start makes one
 	default:

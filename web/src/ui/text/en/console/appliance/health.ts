@@ -18,6 +18,7 @@ export default {
   'kind.database_rewound': 'Database went back in time',
   'kind.disk_full': 'Disk full',
   'kind.certificate_invalid': 'Invalid certificate',
+  'kind.backup_lines_overlap': 'Another copy backs up to the same destination',
   'kind.backup_missing': 'No recent backup',
   'kind.connector_not_approved': 'Connector not approved',
   'kind.service_missing': 'Service not running',

@@ -20,6 +20,7 @@ export default {
   'kind.database_rewound': 'データベースの巻き戻り',
   'kind.disk_full': 'ディスクの空き容量不足',
   'kind.certificate_invalid': '証明書が無効',
+  'kind.backup_lines_overlap': '別の複製環境が同じ保存先にバックアップ中',
   'kind.backup_missing': '最近のバックアップなし',
   'kind.connector_not_approved': 'コネクターが未承認',
   'kind.service_missing': 'サービスが停止中',

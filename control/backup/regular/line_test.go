@@ -1,0 +1,39 @@
+package regular_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/control/backup/place"
+	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/internal/control/lineage"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+)
+
+func TestForgottenCopyKeepsTheOriginalsLastBackups(t *testing.T) {
+	to := place.Folder{In: t.TempDir(), Name: "core"}
+	original, drill := newSite(t, to), newSite(t, to)
+	id := must.Get(os.ReadFile(filepath.Join(original.cfg.Dir, regular.InstallationFile)))(t)
+	must.Succeed(t, os.WriteFile(filepath.Join(drill.cfg.Dir, regular.InstallationFile), id, 0o600))
+	inherited, _ := backup.ParseName(original.pass(0).File)
+	line := lineage.Begin("", original.now, original.now.Add(time.Minute))
+	drill.cfg.Internal.GetLine = func(context.Context) (lineage.Line, error) { return line, nil }
+	drill.cfg.Internal.DetectOverlap, drill.cfg.Keep = true, time.Hour
+	drill.restart()
+	if status := drill.pass(time.Minute); status.Overlap != "" {
+		t.Errorf("before the original has continued: %s", status.Overlap)
+	}
+	last, _ := backup.ParseName(original.pass(24 * time.Hour).File)
+	if drill.pass(24*time.Hour).Overlap == "" || drill.pass(3*time.Hour).Overlap != "" {
+		t.Error("want an overlap until the original has been silent for three intervals")
+	}
+	drill.backUpDays(5)
+	if kept := drill.kept(); slices.Contains(kept, inherited) || !slices.Contains(kept, last) {
+		t.Errorf("kept %v", kept)
+	}
+}

@@ -1,0 +1,209 @@
+package backups
+
+import (
+	"archive/tar"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"filippo.io/age"
+
+	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/control/backup/place"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+)
+
+// restoreRecordings restores or verifies the recordings of the set. Those of all nodes of a cluster come
+// to this one, unless a node is named. What the backup lacks is a defect, and not an error.
+func (r *restorer) restoreRecordings(ctx context.Context, target Target) error {
+	catalogs, err := r.openNodeCatalogs(ctx, target)
+	if r.recordingLists = len(catalogs); err == nil && len(catalogs) == 0 && target.enabled {
+		r.reportMissing(target)
+	}
+	for _, c := range catalogs {
+		err = errors.Join(err, r.restoreArchives(ctx, target, c))
+	}
+	if err != nil && !r.cfg.Verify && !r.cfg.FilesOnly {
+		err = fmt.Errorf("%w; the rest is restored, and --files-only repeats this step", err)
+	}
+	return err
+}
+
+// readRecordingList reads and authenticates a backup of the recordings.
+func (r *restorer) readRecordingList(ctx context.Context, target Target, c *catalog, name backup.Name) (inv inventory, _ error) {
+	from, err := c.openFiles(ctx, name)
+	if err != nil {
+		return inv, err
+	}
+	defer from.close()
+	staged, inv, err := from.unpack("", target.kind(), r.identities)
+	if err != nil {
+		return inv, err
+	}
+	key := r.set.SigningKey
+	if len(r.jobs) == 0 || r.jobs[0].target.Name != supervisor.Core {
+		key = derivePublicKey(target.signingKey)
+	}
+	switch {
+	case staged.IsSignedBy(key):
+	case r.set.SigningKey != nil && (c.node == r.set.Node || c.manual != "") && !r.cfg.AllowUnauthenticated: // other nodes may have run an earlier release
+		err = fmt.Errorf("%s is not signed by the appliance, and may be forged; if you trust its storage, add its recordings with --files-only", from.name)
+	case len(inv.Archives) > 0:
+		fmt.Fprintf(r.out, "warning: the recordings in %s are not signed by this appliance. Use them only if you trust their storage\n", from.name)
+	}
+	return inv, errors.Join(err, staged.Close())
+}
+
+// selectRecordingList returns the list of the set, or else the last intact one before it.
+func (r *restorer) selectRecordingList(ctx context.Context, target Target, c *catalog) (inventory, backup.Name, error) {
+	for name, found := r.window.selectPart(c.names), true; found; name, found = c.findBefore(name.Made) {
+		inv, err := r.readRecordingList(ctx, target, c, name)
+		if err == nil || isInterruption(err) {
+			return inv, name, err
+		}
+		r.reportDefect("cannot use the list of recordings: %v", err)
+	}
+	return inventory{}, backup.Name{}, nil
+}
+
+func (r *restorer) restoreArchives(ctx context.Context, target Target, c *catalog) error {
+	inv, list, err := r.selectRecordingList(ctx, target, c)
+	if err != nil {
+		return err
+	}
+	if !list.Made.IsZero() && list.Made.Before(r.window.core) {
+		fmt.Fprintf(r.out, "warning: %s/%s is older than the set: recordings after %s have no files\n", c.dir, list, formatTime(list.Made))
+		if c.node == "" && slices.Contains(r.set.Parts, target.Name) { // in a cluster, the KMS does not wait for every node
+			r.defects++
+		}
+	}
+	m := newRecordingMirror(target, c.place, "", nil)
+	if c.manual != "" {
+		m.place = place.Folder{In: r.cfg.From, Name: target.Name}
+	}
+	sizes, err := m.listCopies(ctx)
+	if err != nil {
+		return err
+	}
+	contents := map[string]File{}
+	for _, f := range inv.Contents {
+		contents[f.Name] = f
+	}
+	var intact int
+	for _, name := range inv.Archives {
+		want := contents[name]
+		want.Name = name
+		switch _, found := sizes[name]; {
+		case !found || !m.isCopy(name):
+			err = errMissing
+		case r.cfg.Verify:
+			err = m.readArchive(ctx, want, r.identities, "")
+		default:
+			err = m.restoreRecording(ctx, want, r.identities)
+		}
+		if err == nil {
+			intact++
+		} else if errors.Is(err, errMissing) || errors.Is(err, errDamaged) {
+			r.reportDefect("the recording %q is %v", name, err)
+		} else {
+			return fmt.Errorf("restore %s: %w", name, err)
+		}
+	}
+	if len(inv.Archives) > 0 {
+		fmt.Fprintf(r.out, "%s: %d of %d directories of recordings are intact\n", c.dir, intact, len(inv.Archives))
+	}
+	if intact < len(inv.Archives) && !r.cfg.Verify {
+		flags := "--files-only --from COPY"
+		if c.manual == "" { // the restored machine's lists omit what it lacks
+			flags += " --at " + formatTime(list.Made)
+		}
+		fmt.Fprintf(r.out, "note: `%s` adds the others from another copy of the backups\n", flags)
+	}
+	return nil
+}
+
+// restoreRecording unpacks an archive, unless its recording is in place.
+func (m *recordingMirror) restoreRecording(ctx context.Context, want File, identities []age.Identity) error {
+	dir, staging := m.locateRecording(want.Name), filepath.Join(m.target.recordings, ".restore")
+	if _, err := os.Lstat(dir); err == nil {
+		return nil
+	}
+	if err := m.target.asOwner(func() error {
+		if err := os.MkdirAll(m.target.recordings, 0o700); err != nil {
+			return fmt.Errorf("%w; create that directory for the appliance's user", err)
+		}
+		return errors.Join(os.RemoveAll(staging), os.Mkdir(staging, 0o700))
+	}); err != nil {
+		return err
+	}
+	err := m.readArchive(ctx, want, identities, staging)
+	return m.target.asOwner(func() error {
+		if err != nil {
+			return errors.Join(err, os.RemoveAll(staging))
+		}
+		return errors.Join(atomicfile.Sync(staging), os.Rename(staging, dir), atomicfile.Sync(m.target.recordings))
+	})
+}
+
+// readArchive checks a whole archive, and unpacks it unless dir is empty. If the archive is at fault,
+// the error wraps errDamaged.
+func (m *recordingMirror) readArchive(ctx context.Context, want File, identities []age.Identity, dir string) (err error) {
+	defer func() {
+		local, ok := errors.AsType[*fs.PathError](err)
+		isLocal := ok && filepath.Dir(local.Path) == dir && !errors.Is(err, fs.ErrExist)
+		if err != nil && !isLocal && !isInterruption(err) && !errors.Is(err, errDamaged) {
+			err = fmt.Errorf("%w: %w", errDamaged, err)
+		}
+	}()
+	content, err := m.place.Get(ctx, want.Name)
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	plain, err := age.Decrypt(content, identities...)
+	if err != nil {
+		return err
+	}
+	if dir == "" {
+		return unpackRecording(plain, want, "")
+	}
+	return m.target.asOwner(func() error { return unpackRecording(plain, want, dir) })
+}
+
+func unpackRecording(plain io.Reader, want File, dir string) error {
+	for entries, sum := tar.NewReader(plain), newDigester(); ; {
+		header, err := entries.Next()
+		if errors.Is(err, io.EOF) {
+			_, err = io.Copy(io.Discard, plain) // authenticates the last chunk
+			return errors.Join(err, want.checkDigest(sum.describe("").SHA256))
+		} else if err != nil {
+			return err
+		}
+		if header.Typeflag != tar.TypeReg || !filepath.IsLocal(header.Name) {
+			return fmt.Errorf("invalid entry %q", header.Name)
+		}
+		if sum.beginFile(header); dir == "" {
+			_, err = io.Copy(sum, entries)
+		} else {
+			err = extractFile(io.TeeReader(entries, sum), header, dir)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func extractFile(content io.Reader, header *tar.Header, dir string) error {
+	file, err := os.OpenFile(filepath.Join(dir, header.Name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(file, content)
+	return errors.Join(err, file.Sync(), file.Close(), os.Chtimes(file.Name(), header.ModTime, header.ModTime))
+}
