@@ -193,7 +193,8 @@ func (c *Client) AnotherKMSToken(ctx context.Context, refused string) (string, e
 }
 
 // Appliance wraps a transport so that it authenticates requests to an appliance as the signed-in
-// user, with the cloud token and a DPoP proof.
+// user, with the cloud token and a DPoP proof. While the identity service is unavailable, requests for
+// meetings carry the last token, which a site that is cut off may accept.
 func (c *Client) Appliance(way http.RoundTripper) http.RoundTripper {
 	return proving{c, way, func(r *http.Request) (dpop.Request, error) { return dpop.Request{URL: r.URL.String()}, nil }}
 }
@@ -224,9 +225,14 @@ type proving struct {
 // RoundTrip implements http.RoundTripper. After a 401 it retries once with the nonce that the
 // appliance demands (after a restart, or with clock skew), and once with a refreshed token.
 func (a proving) RoundTrip(r *http.Request) (*http.Response, error) {
-	s, err := a.client.Session(r.Context())
-	if err != nil {
-		return nil, err
+	s, refreshErr := a.client.Session(r.Context())
+	if refreshErr != nil {
+		if !isOutage(refreshErr) || !strings.HasPrefix(r.URL.Path, "/api/v1/meetings") {
+			return nil, refreshErr
+		}
+		a.client.mu.Lock()
+		s = a.client.session
+		a.client.mu.Unlock()
 	}
 	r = r.Clone(r.Context())
 	for nonce, renewed := "", false; ; {
@@ -239,6 +245,10 @@ func (a proving) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		wanted := response.Header.Get(dpop.NonceHeader)
 		if wanted == "" || nonce != "" {
+			if refreshErr != nil {
+				_ = response.Body.Close() // it only says that the token has expired
+				return nil, refreshErr
+			}
 			if renewed {
 				return response, nil
 			}
@@ -260,6 +270,14 @@ func (a proving) RoundTrip(r *http.Request) (*http.Response, error) {
 			}
 		}
 	}
+}
+
+// isOutage reports whether a refresh has failed without being refused.
+func isOutage(err error) bool {
+	if refusal, ok := errors.AsType[*Error](err); ok {
+		return refusal.Status >= http.StatusInternalServerError
+	}
+	return !errors.Is(err, ErrSignedOut)
 }
 
 // authorize sets the Authorization and DPoP headers.

@@ -28,6 +28,11 @@ func (f *Follower) AllowsFeature(ctx context.Context, domain, account, name stri
 	if account == "" {
 		return false, nil
 	}
+	if f.IsCutOff() {
+		if claims, listed := f.FindListedAccount(account); listed {
+			return !featureswitch.IsListed(claims.DisabledFeatures, name), nil
+		}
+	}
 	ctx, cancel := context.WithTimeout(ctx, featureQueryTimeout)
 	defer cancel()
 	text, err := f.get(ctx, "/v1/access?"+url.Values{"user": {account}, "feature": {name}}.Encode())

@@ -66,6 +66,8 @@ type Follower struct {
 	about    atomic.Pointer[About]
 	verifier atomic.Pointer[token.Verifier]
 	status   *statusSync
+	devices  DeviceList
+	contact  contact
 	caughtUp bool // the last poll succeeded, so the next may wait; of Run's goroutine
 
 	mu      sync.Mutex
@@ -98,7 +100,7 @@ func Follow(cfg Config) *Follower {
 	f := &Follower{cfg: cfg, keys: cfg.Keys, out: map[string]time.Time{}, roles: map[string]Entry{}}
 	f.verifier.Store(token.NewVerifier(cfg.Keys...))
 	f.recall()
-	f.status = newStatusSync(f)
+	f.status, f.devices.follower = newStatusSync(f), f
 	return f
 }
 
@@ -239,8 +241,10 @@ func (f *Follower) Ready() error {
 func (f *Follower) Run(ctx context.Context) error {
 	retry := run.Backoff{Shortest: 100 * time.Millisecond, Longest: time.Second}
 	for failures := 0; ctx.Err() == nil; {
-		err := f.turn(ctx)
+		attempt, release := f.contact.bindContext(ctx)
+		err := f.turn(attempt)
 		if err == nil {
+			release()
 			if failures > quietFailures {
 				f.cfg.Log.Info("identity service reached")
 			}
@@ -251,7 +255,10 @@ func (f *Follower) Run(ctx context.Context) error {
 		if failures++; failures == quietFailures+1 && ctx.Err() == nil {
 			f.cfg.Log.Warn("identity service unreachable, retrying", "url", f.cfg.URL, "err", err)
 		}
-		retry.Wait(ctx, 0)
+		if !retry.Wait(attempt, 0) {
+			retry.Reset()
+		}
+		release()
 	}
 	return nil
 }
@@ -262,6 +269,7 @@ func (f *Follower) Reach(ctx context.Context) error { return f.turn(ctx) }
 
 // turn asks for what has changed.
 func (f *Follower) turn(ctx context.Context) error {
+	ctx, wasCutOff := context.WithValue(ctx, pollKey{}, true), f.IsCutOff()
 	f.mu.Lock()
 	read := f.read
 	f.mu.Unlock()
@@ -271,7 +279,7 @@ func (f *Follower) turn(ctx context.Context) error {
 		}
 	}
 	seconds := int(wait / time.Second)
-	if !f.caughtUp {
+	if !f.caughtUp || wasCutOff {
 		seconds = 0
 	}
 	f.caughtUp = false
@@ -286,7 +294,9 @@ func (f *Follower) turn(ctx context.Context) error {
 	}
 	f.take(news)
 	err = f.status.handleNews(ctx, news)
-	f.caughtUp = err == nil
+	if f.caughtUp = err == nil; f.caughtUp && wasCutOff {
+		f.contact.setCutOff(false)
+	}
 	return err
 }
 
@@ -363,6 +373,7 @@ func (f *Follower) take(news News) {
 		switch {
 		case e.Device == "" && e.User == "":
 			f.read = time.Time{}
+			f.devices.isOutdated.Store(true)
 		case !now.Before(e.Until):
 		case e.Device == "":
 			f.roles[e.User] = e
@@ -384,6 +395,11 @@ func (f *Follower) get(ctx context.Context, path string) (string, error) {
 }
 
 func (f *Follower) fetchDocument(ctx context.Context, method, path string, body io.Reader) (string, error) {
+	if f.IsCutOff() && ctx.Value(pollKey{}) == nil {
+		return "", ErrCutOff
+	}
+	ctx, release := f.contact.bindContext(ctx)
+	defer release()
 	ctx, cancel := context.WithTimeout(ctx, wait+patience)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, f.cfg.URL+path, body)

@@ -123,7 +123,7 @@ func sign(s *token.Signer, kind string, v any) (string, error) {
 }
 
 // read verifies a document and what it says of its age.
-func read[T About | News | StatusPage | Lookup | GroupMembers | Address](v *token.Verifier, kind, document string) (out T, err error) {
+func read[T About | News | StatusPage | Lookup | GroupMembers | Address | DevicePage](v *token.Verifier, kind, document string) (out T, err error) {
 	text, err := v.VerifyDocument(kind, document)
 	if err != nil {
 		return out, fmt.Errorf("issuer: %w", err)

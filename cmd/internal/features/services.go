@@ -30,11 +30,24 @@ func (a *installation) Start() error {
 	if a.identity != nil {
 		a.identity.Child = a.Services.Child("identity")
 		a.Group.Go("identity", a.identity.Follower.Run)
+		a.followSite()
 		holds := identitylink.Holds{View: a.Database.View, IsHeld: retention.IsUserHeld}
 		a.Group.Go("hold checks", func(ctx context.Context) error { return a.identity.AnswerHoldChecks(ctx, holds) })
 		a.Group.Go("minimum encryption", func(ctx context.Context) error { return a.identity.Accounts.EnforceMinimums(ctx, a.Meetings.Service) })
 	}
 	return nil
+}
+
+// followSite lets a node with a region admit users while it is cut off.
+func (a *installation) followSite() {
+	if a.Routing == nil || a.Settings.Cluster.Region == "" {
+		return
+	}
+	a.Group.Go("site link", func(ctx context.Context) error { return a.identity.WatchSiteLink(ctx, a.Peers, a.Routing.IsCutOff) })
+	if devices := a.identity.Follower.ListedDevices(); a.Copies != nil {
+		devices.Load(a.Copies)
+		a.Group.Go("device list", devices.Run)
+	}
 }
 
 func (a *installation) startServicesAndBackups() error {

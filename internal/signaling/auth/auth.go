@@ -57,7 +57,7 @@ type Accounts struct {
 func New(tokens *signaling.Tokens, domain, url string, follower *issuer.Follower, log *slog.Logger) *Accounts {
 	return &Accounts{
 		Tokens: tokens, domain: domain, issuer: follower, url: strings.TrimRight(url, "/"), log: log,
-		visitors: issuer.Visitors{Tokens: follower, Proofs: dpop.NewVerifier(dpop.Config{}), SignedOut: follower.SignedOut, Applications: true},
+		visitors: issuer.Visitors{Tokens: follower.ListedDevices(), Proofs: dpop.NewVerifier(dpop.Config{}), SignedOut: follower.SignedOut, Applications: true},
 	}
 }
 
@@ -174,7 +174,15 @@ func (a *Accounts) Middleware(next http.Handler) http.Handler {
 				return
 			}
 			v.account = &claims
-			r = r.WithContext(grant.WithCaller(r.Context(), grant.NewAccountCaller(claims, time.Now())))
+			sender := grant.NewAccountCaller(claims, time.Now())
+			if listedAt := claims.Lineage.IssuedAt; listedAt != 0 {
+				if !isOpenToListedDevices(r) {
+					a.reject(w, r, claims, issuer.ErrCutOff)
+					return
+				}
+				sender.Lineage.IssuedAt = listedAt // so that every revocation during the cut ends what it issues
+			}
+			r = r.WithContext(grant.WithCaller(r.Context(), sender))
 			r.Header.Del("Authorization")
 		}
 		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, v)))
@@ -200,6 +208,12 @@ func (a *Accounts) reject(w http.ResponseWriter, r *http.Request, claims token.C
 	case errors.Is(err, dpop.ErrNonce):
 		oauthError = "use_dpop_nonce"
 		w.Header().Set(dpop.NonceHeader, a.visitors.Proofs.Nonce())
+	case errors.Is(err, issuer.ErrCutOff):
+		status, reply = http.StatusServiceUnavailable, describeCutOff()
+		w.Header().Set(cutOffHeader, "?1")
+		if isOpenToListedDevices(r) {
+			a.log.Warn("device refused at a cut-off site", slog.Any("cause", err), slog.String("user", claims.Subject), slog.String("device", claims.Device))
+		}
 	case errors.Is(err, dpop.ErrBusy): // the user is signed in; a new session would not help
 		status, reply = http.StatusTooManyRequests, wire.Error{Code: wire.RateLimited, Message: "too many requests", Hint: "reduce the request rate and retry later"}
 	default:

@@ -47,6 +47,7 @@ type PeerServices struct {
 	member *Member
 	links  *nodelink.Endpoint
 	peers  func() []node.Info
+	site   *siteLink
 	// regionOf has the functions that confine a service to a region, by protocol.
 	regionOf map[string]func() string
 }
@@ -64,8 +65,9 @@ func (m *Member) OpenPeerServices(ctx context.Context, database string) (*PeerSe
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
-	replays := newProofExchange(sharedstate.NewReplayCache(db, replayCacheTimeout), m.Links, m.ListPeers)
-	p := &PeerServices{Replays: replays, First: first == self, member: m, links: m.Links, peers: m.ListPeers}
+	site := new(siteLink)
+	replays := newProofExchange(siteReplayCache{sharedstate.NewReplayCache(db, replayCacheTimeout), site}, m.Links, m.ListPeers)
+	p := &PeerServices{Replays: replays, First: first == self, member: m, links: m.Links, peers: m.ListPeers, site: site}
 	purge := sharedstate.NewPurgeJob(db, m.log)
 	m.metrics.ExposeJob(purge)
 	p.AddTask("shared state", func(ctx context.Context) error { return errors.Join(purge.Run(ctx), db.Close()) })
@@ -76,6 +78,9 @@ func (m *Member) OpenPeerServices(ctx context.Context, database string) (*PeerSe
 func (p *PeerServices) listPeers(region string) []node.Info {
 	peers := placement.InRegion(p.peers(), region)
 	rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
+	if returned := p.site.returned.Load(); returned != nil && region == "" {
+		peers = append([]node.Info{*returned}, peers...)
+	}
 	return peers[:min(len(peers), maxServicePeers)]
 }
 
@@ -198,7 +203,7 @@ func (p *PeerServices) ShareIdentityDocuments(own *LocalService, documents map[s
 
 // AddFallback returns a transport that asks the other nodes if local is stuck or cannot be reached.
 func (p *PeerServices) AddFallback(own *LocalService, local http.RoundTripper) http.RoundTripper {
-	return fallbackTransport{own, local, p}
+	return fallbackTransport{own, local, p, p.site}
 }
 
 // RoundTrip sends a GET request for a document of the identity service to one node after another,
@@ -221,11 +226,12 @@ func (p *PeerServices) RoundTrip(r *http.Request) (*http.Response, error) {
 type fallbackTransport struct {
 	own          *LocalService
 	local, peers http.RoundTripper
+	site         *siteLink
 }
 
 // RoundTrip implements http.RoundTripper.
 func (t fallbackTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if t.own.stuck.Load() {
+	if t.own.stuck.Load() || r.Method == http.MethodGet && t.site.returned.Load() != nil {
 		if response, err := t.peers.RoundTrip(r); err == nil {
 			return response, nil
 		}

@@ -116,7 +116,7 @@ func (r *Routing) findPersonalRoom(req *http.Request) (room string, ok bool) {
 		return "", false
 	}
 	claims, err := r.cfg.Accounts.Verify(readCredentials(req), token.Cloud, time.Now())
-	if err != nil {
+	if err != nil && !errors.Is(err, token.ErrExpired) { // a cut-off site may accept an expired one
 		return "", false
 	}
 	var request wire.MeetingRequest

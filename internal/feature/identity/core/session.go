@@ -115,7 +115,12 @@ func ReadFactorPolicy(tx *store.Tx, organisation string) (p wire.SecondFactorPol
 // IsFactorRequired reports whether the policy requires a second factor of an account.
 func IsFactorRequired(tx *store.Tx, a Account) (bool, error) {
 	p, err := ReadFactorPolicy(tx, a.Organisation)
-	return p.Required == wire.RequiredForEveryone || p.Required == wire.RequiredForAdministrators && IsPrivileged(a), err
+	return RequiresFactor(p, a), err
+}
+
+// RequiresFactor is IsFactorRequired for a policy that has been read.
+func RequiresFactor(p wire.SecondFactorPolicy, a Account) bool {
+	return p.Required == wire.RequiredForEveryone || p.Required == wire.RequiredForAdministrators && IsPrivileged(a)
 }
 
 // IsPrivileged reports whether an account has an administrative role.

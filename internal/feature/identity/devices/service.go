@@ -65,6 +65,7 @@ func New(core *core.Core, sessions *Sessions, authorizeRefresh RefreshAuthorizer
 func (s *Service) Register(api huma.API) {
 	s.registerConfirmation(api)
 	s.registerNicknames(api)
+	s.registerSignedList(api)
 	read := route.Needs{Level: route.SignedInOrOperator, Right: policy.SeeAccounts}
 	huma.Register(api, route.Describe("refresh", http.MethodPost, "/v1/session/refresh", "Refresh the tokens", route.Needs{Level: route.DeviceKey, Secret: true}, 200, 401),
 		func(ctx context.Context, in *refreshIn) (*route.Body[*wire.Session], error) {

@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/identity/managedconfig"
 	"github.com/sotto-edge/sotto/internal/feature/identity/samlpost"
 	"github.com/sotto-edge/sotto/internal/issuer"
@@ -60,6 +61,8 @@ type Link struct {
 
 	roots        func() ([][]byte, error) // trust roots of the service
 	sealed       *client.Sealed           // nil: the service is local
+	own          *member.LocalService     // nil outside a cluster
+	hasRegion    bool
 	signOutHooks []func(device string)
 }
 
@@ -76,7 +79,7 @@ func Open(cfg config.Config, dir string, tokens *signaling.Tokens, log *slog.Log
 	}
 	socketDir := cmp.Or(idCfg.Folder, datadir.IdentitySockets(datadir.Identity(dir)))
 	l := &Link{
-		Domain: idCfg.Domain, roots: func() ([][]byte, error) {
+		Domain: idCfg.Domain, hasRegion: cfg.Cluster.Region != "", roots: func() ([][]byte, error) {
 			return certfile.LoadUntrusted(known.CertificateFile(datadir.Published(dir, "identity")))
 		},
 		Relay: relay.New(relay.Config{Service: "identity", Authorized: authorized, Log: log}),
@@ -227,6 +230,7 @@ func (l *Link) writeTrustRoots(w http.ResponseWriter, roots [][]byte, err error)
 func (l *Link) Mount(mux *http.ServeMux) {
 	mux.Handle("POST "+samlpost.Path, samlpost.Handler())
 	mux.HandleFunc("GET /api/v1/identity", l.serveTrustRoots)
+	mux.HandleFunc("GET /api/v1/site", l.serveSiteStatus)
 	mux.HandleFunc("GET "+managedconfig.Path, managedconfig.ServeDocument)
 	mux.Handle(l.Relay.Pattern(), l.Relay)
 }
