@@ -54,12 +54,28 @@ export function post<T>(path: string, body: object, bearer?: string): Promise<T>
   return call<T>('POST', path, body, bearer);
 }
 
-export async function call<T>(method: string, path: string, body?: object, bearer?: string, refused: Refused | null = null): Promise<T> {
-  const who = bearer ? { authorization: `Bearer ${bearer}` } : await authorize(method, path.split('?')[0]!, refused);
+export async function call<T>(method: string, path: string, body?: object, bearer?: string): Promise<T> {
+  if (bearer) return readReply(await send(method, path, body, { authorization: `Bearer ${bearer}` }));
+  const refusals: Refused[] = [];
+  for (;;) {
+    const who = await authorize(method, path.split('?')[0]!, refusals.at(-1) ?? null);
+    const response = await send(method, path, body, who);
+    if (response.headers.has('sotto-cut-off')) { // the site cannot confirm the account, but may admit guests
+      const asGuest = await send(method, path, body, null);
+      if (asGuest.status === 401) throw new Failure('site_cut_off');
+      return readReply(asGuest);
+    }
+    // The request is repeated once with a nonce, and once with a new token or, after a sign-out, as a guest.
+    const nonce = response.headers.get('dpop-nonce') ?? '';
+    if (response.status !== 401 || !who || refusals.some((earlier) => !earlier.nonce === !nonce)) return readReply(response);
+    refusals.push({ authorization: who['authorization'] ?? '', nonce });
+  }
+}
+
+async function send(method: string, path: string, body: object | undefined, who: Record<string, string> | null): Promise<Response> {
   const headers: Record<string, string> = { 'content-type': 'application/json', ...who };
-  let response: Response;
   try {
-    response = await fetch(path, {
+    return await fetch(path, {
       method,
       headers,
       body: body ? JSON.stringify(body) : null,
@@ -69,6 +85,9 @@ export async function call<T>(method: string, path: string, body?: object, beare
   } catch (e) {
     throw new Failure('network', String(e));
   }
+}
+
+async function readReply<T>(response: Response): Promise<T> {
   const text = await response.text().catch(() => '');
   let parsed: unknown = null;
   try {
@@ -78,10 +97,6 @@ export async function call<T>(method: string, path: string, body?: object, beare
   }
   if (text.startsWith('BEGIN:VCALENDAR')) parsed = text;
   if (response.ok && parsed !== null) return parsed as T;
-  if (response.status === 401 && !bearer && who && !refused) {
-    // The clocks differ; or one was signed out, and goes on as a guest.
-    return call(method, path, body, bearer, { authorization: who['authorization'] ?? '', nonce: response.headers.get('dpop-nonce') ?? '' });
-  }
   const error = (parsed as Partial<HTTPError> | null)?.error;
   const retryAfterMs = error?.retryAfterMs || Number(response.headers.get('retry-after')) * 1000 || 0;
   if (error?.code) throw new Failure(error.code, error.message, retryAfterMs);

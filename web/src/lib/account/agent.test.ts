@@ -356,3 +356,17 @@ test('signing keys come from the pinned service, else the one that the link name
   expect((await tab.agent.fetchIssuer(other!)).service).toMatchObject({ fingerprint: real, basis: 'account' });
   expect(tab.state.fingerprint).toBe(real);
 });
+
+test('while a refresh hangs, a request for a meeting carries the old token, and only the first one waits', async () => {
+  const profile = browser(new People());
+  const tab = await profile.tab();
+  await tab.agent.signUp(alice);
+  const authorize = async () => (await tab.agent.authorization('POST', '/api/v1/meetings'))?.['authorization'];
+  const old = await authorize();
+  vi.spyOn(profile.vault, 'get').mockReturnValue(new Promise(() => {}));
+  vi.setSystemTime(later + 3600_000);
+  const first = authorize();
+  await vi.advanceTimersByTimeAsync(1500);
+  expect([await first, await authorize()]).toEqual([old, old]);
+  expect(tab.state.user).not.toBeNull();
+});

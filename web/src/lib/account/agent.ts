@@ -63,6 +63,9 @@ const checkMs = 10_000; // a page that is looked at again asks this often at mos
 const seenMs = 2000; // activity is stored this often at most
 // An attestation lasts 11 minutes beyond renewAt. The last minute is left for joining.
 const attestationGraceMs = 10 * 60_000;
+// How long requests for meetings wait for a refresh. A site that is cut off accepts the old token for them.
+const refreshWaitMs = 1500;
+const cutOffPaths = /^\/api\/v1\/(?!messaging\/(?!phone))/;
 
 export class Agent {
   /** For the worker's sign-in services. */
@@ -79,6 +82,7 @@ export class Agent {
   private kms: Promise<Kms> | null = null;
   private timer: ReturnType<typeof setTimeout> | undefined;
   private checked = 0;
+  private refreshDueSince = 0; // 0 while the tokens are current
   private isStopped = false;
   private lastActivity = 0; // ahead of Kept.seen until it is stored
   private readonly wipe: RemoteWipe;
@@ -240,7 +244,8 @@ export class Agent {
   /** Headers that show the appliance who asks; null for a guest. */
   async authorization(method: string, path: string, refused: Refused | null = null): Promise<Record<string, string> | null> {
     if (!this.kept) return null;
-    const { grant, device } = await this.fresh(refused && !refused.nonce ? refused.authorization.replace('DPoP ', '') : '');
+    const stale = refused && !refused.nonce ? refused.authorization.replace('DPoP ', '') : '';
+    const { grant, device } = await (stale || !cutOffPaths.test(path) ? this.fresh(stale) : this.refreshIfReachable());
     const url = (this.with.appliance ?? this.with.origin) + path;
     return {
       authorization: `DPoP ${grant.cloudToken}`,
@@ -423,10 +428,23 @@ export class Agent {
     }
   }
 
+  /** Like `fresh`, but returns the old tokens if the identity service is slow or unavailable. */
+  private async refreshIfReachable(): Promise<Kept> {
+    const waitMs = refreshWaitMs - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+    if (waitMs > 0) { // afterwards, `plan` keeps trying
+      let timer: ReturnType<typeof setTimeout> | undefined;
+      await Promise.race([this.fresh().catch(() => undefined), new Promise((resolve) => { timer = setTimeout(resolve, waitMs); })]);
+      clearTimeout(timer);
+    }
+    if (!this.kept) throw new Failure('unauthorized');
+    return this.kept;
+  }
+
   /** What is kept, with tokens that are good; stale is one that was refused. */
   private async fresh(stale = ''): Promise<Kept> {
     const good = (kept: Kept | null | undefined) => kept && Date.now() < kept.renewAt && kept.grant.cloudToken !== stale;
     if (good(this.kept)) return this.kept!;
+    this.refreshDueSince ||= Date.now();
     return this.with.alone(async () => {
       // A refresh token is good once: whichever tab was first has left the next one for all.
       const kept = await this.with.vault.get('session');
@@ -497,6 +515,7 @@ export class Agent {
       void this.kms?.then((kms) => kms.close(), () => {});
       this.kms = null;
     }
+    if (kept?.renewAt !== this.kept?.renewAt) this.refreshDueSince = 0;
     this.kept = kept;
     this.state = { ...this.state, lockSeconds: kept ? kept.grant.lockSeconds ?? 0 : undefined, restricted: kept?.grant.restricted };
     this.show({ user: kept?.grant.user ?? null, device: kept?.grant.device.id ?? '', ended, disabledFeatures: (kept?.grant.disabledFeatures ?? []) as readonly Feature[] });

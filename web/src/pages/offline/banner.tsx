@@ -6,6 +6,7 @@ import { Icon } from '../../ui/components/icon';
 import { useStore } from '../../ui/hooks';
 import { t } from '../../ui/text/offline';
 import { useMessaging, useSelector } from '../messages/context';
+import { siteOutage } from './site';
 import './banner.css';
 
 const offlineGraceMs = 1500;
@@ -15,10 +16,11 @@ export function ConnectionBanner(): VNode {
   const { isOffline, isOutdated } = useConnectionState();
   const showsMeeting = useStore(app.navigation.route, ({ view }) => view === 'meeting'); // which has its own notices
   const isInMeeting = useStore(app.store, ({ screen }) => screen === 'meeting');
+  const isCutOff = useStore(siteOutage) !== null; // which has its own banner
   const banner = isOffline ? <p class="shell-banner offline"><Icon name="warning" />{t('offline')}</p> : isOutdated && !isInMeeting && (
     <p class="shell-banner">{t('outdated')}<button type="button" data-action="reload" onClick={() => location.reload()}>{t('reload')}</button></p>
   );
-  return <div class="shell-status" role="status">{!showsMeeting && banner}</div>;
+  return <div class="shell-status" role="status">{!showsMeeting && !isCutOff && banner}</div>;
 }
 
 function useConnectionState(): { isOffline: boolean; isOutdated: boolean } {

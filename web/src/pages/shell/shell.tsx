@@ -11,6 +11,7 @@ import type { ViewProps } from '../meeting/viewprops';
 import { MessagingContext } from '../messages/context';
 import { MessagesPage } from '../messages/page';
 import { registerForOffline, unregisterIfSignedOut } from '../offline/registration';
+import { SiteBanner } from '../offline/site';
 import { useConnection } from './connection';
 import type { Connection } from './connection';
 import { Home } from './home';
@@ -38,6 +39,7 @@ export function Shell({ app, state }: ViewProps): VNode {
       <Fragment key={state.language}>
         <ErrorBoundary><NavigationBar app={app} state={state} connection={connection} /></ErrorBoundary>
         <ErrorBoundary><CurrentView key={app.navigation.view} app={app} state={state} connection={connection} recordings={recordings} /></ErrorBoundary>
+        <ErrorBoundary><SiteBanner app={app} /></ErrorBoundary>
         {messaging && overlays.map((Overlay) => <ErrorBoundary><Overlay /></ErrorBoundary>)}
       </Fragment>
     </MessagingContext.Provider>

@@ -544,6 +544,8 @@ export default {
   'hint.e2ee_downgrade': 'Ask the host to check the link, and tell the server’s administrator.',
   'error.e2ee_no_key': 'The message was not sent because encryption is not ready.',
   'hint.e2ee_no_key': 'Try again in a moment.',
+  'error.site_cut_off': 'Your site has lost its link to the main site.',
+  'hint.site_cut_off': 'This is unavailable until the link is back. You are still signed in.',
   'error.unavailable': 'The server is busy or temporarily unavailable.',
   'hint.unavailable': 'Try again in a moment. If the problem persists, contact the server administrator.',
   'error.misdirected': 'You cannot use your account at this address.',
