@@ -28,6 +28,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
@@ -91,6 +92,12 @@ type Config struct {
 	Now   func() time.Time // [time.Now]
 	Every time.Duration    // between two writes [1 s]
 	Log   *slog.Logger     // has a line for each entry but failures, and one when the database takes none [discards]
+
+	// Internal is for Sotto's own programs, and may change in any release. Leave it zero.
+	Internal struct {
+		Database *store.Monitor // of Store; it ends a write when an outage begins
+		Spool    *localcopy.Dir // keeps the entries that the database does not take
+	}
 }
 
 // Bounds of what is recorded.
@@ -119,6 +126,7 @@ type Log struct {
 	process string // tells the rows of this process from those of others
 	group   *run.Group
 	pruner  *pruner
+	spool   spool         // guarded by writing
 	writing chan struct{} // holds one element while somebody writes
 
 	mu      sync.Mutex
@@ -152,8 +160,8 @@ func New(cfg Config) *Log {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	l := &Log{
-		pruner: newPruner(cfg),
-		cfg:    cfg, process: id.New(""), group: run.NewGroup(context.Background()), writing: make(chan struct{}, 1),
+		pruner: newPruner(cfg), spool: spool{names: cfg.Internal.Spool.List(segmentPrefix + "*")},
+		cfg: cfg, process: id.New(""), group: run.NewGroup(context.Background()), writing: make(chan struct{}, 1),
 		limit: rate.NewLimiter(perSecond, burst), often: map[Entry]*tally{},
 	}
 	l.group.Go("activity", l.keep)
@@ -280,7 +288,7 @@ func (l *Log) keep(ctx context.Context) error {
 		l.settle(now, false)
 		err := l.write(ctx)
 		if err == nil && (pruned.IsZero() || now.Sub(pruned) >= pruneEvery) {
-			if err = l.pruner.prune(ctx, now); err == nil {
+			if err = l.useDatabase(ctx, func(ctx context.Context) error { return l.pruner.prune(ctx, now) }); err == nil {
 				pruned = now
 			}
 		}
@@ -289,7 +297,7 @@ func (l *Log) keep(ctx context.Context) error {
 			if well {
 				l.cfg.Log.Info("activity log writes resumed")
 			} else {
-				l.cfg.Log.Warn("activity log write failed, buffering entries in memory", slog.Any("err", err))
+				l.cfg.Log.Warn("activity log write failed, buffering entries", slog.Any("err", err))
 			}
 		}
 		select {
@@ -340,6 +348,33 @@ func (l *Log) write(ctx context.Context) error {
 		return ctx.Err()
 	}
 	defer func() { <-l.writing }()
+	err := l.useDatabase(ctx, func(ctx context.Context) error {
+		if err := l.drainSpool(ctx); err != nil {
+			return err
+		}
+		return l.drainQueue(func(rows []Row) error { return l.insertRows(ctx, rows) })
+	})
+	if err == nil {
+		return nil
+	}
+	if l.cfg.Internal.Spool != nil {
+		_ = l.drainQueue(l.spoolRows) // the rest stays in memory, and the directory reports its problem
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.stats.Failures++
+	return fmt.Errorf("activity: %w", err)
+}
+
+func (l *Log) useDatabase(ctx context.Context, f func(context.Context) error) error {
+	if monitor := l.cfg.Internal.Database; monitor != nil {
+		return monitor.Do(ctx, f)
+	}
+	return f(ctx)
+}
+
+// drainQueue passes the queued rows to save in batches, and forgets those that it accepts.
+func (l *Log) drainQueue(save func([]Row) error) error {
 	for {
 		l.mu.Lock()
 		some := l.waiting[:min(len(l.waiting), rowsAtOnce)]
@@ -347,26 +382,32 @@ func (l *Log) write(ctx context.Context) error {
 		if len(some) == 0 {
 			return nil
 		}
-		err := l.cfg.Store.Update(ctx, func(tx *store.Tx) error {
-			for _, r := range some {
-				if _, err := tx.Exec(addRow, store.Micros(r.At), r.id, string(r.Kind), r.Event, string(r.Outcome), r.Reason, r.Actor, r.Source, r.Room, r.Object, r.Times); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-		l.mu.Lock()
-		if err != nil {
-			l.stats.Failures++
-			l.mu.Unlock()
-			return fmt.Errorf("activity: %w", err)
+		if err := save(some); err != nil {
+			return err
 		}
-		l.stats.Written += int64(len(some))
+		l.mu.Lock()
 		if l.waiting = l.waiting[len(some):]; len(l.waiting) == 0 {
 			l.waiting = nil
 		}
 		l.mu.Unlock()
 	}
+}
+
+func (l *Log) insertRows(ctx context.Context, rows []Row) error {
+	err := l.cfg.Store.Update(ctx, func(tx *store.Tx) error {
+		for _, r := range rows {
+			if _, err := tx.Exec(addRow, store.Micros(r.At), r.id, string(r.Kind), r.Event, string(r.Outcome), r.Reason, r.Actor, r.Source, r.Room, r.Object, r.Times); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err == nil {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.stats.Written += int64(len(rows))
+	}
+	return err
 }
 
 // Stats returns the figures of now.

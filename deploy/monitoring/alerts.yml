@@ -229,7 +229,7 @@ groups:
   - name: sotto-findings
     rules:
       - alert: SottoFeatureBroken
-        expr: sotto_fault{fault=~"connector_not_approved|service_missing|service_failing|dlp_without_provider|kms_domain_wrong|settings_not_applied"} == 1
+        expr: sotto_fault{fault=~"connector_not_approved|service_missing|service_failing|dlp_without_provider|kms_domain_wrong|settings_not_applied|local_copy_unusable"} == 1
         for: 5m
         labels: {severity: critical}
         annotations:

@@ -1,6 +1,7 @@
 package appliance
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/sotto-edge/sotto/internal/feature/access"
@@ -10,7 +11,10 @@ import (
 
 // openAccess opens the store of grants, which the later features check credentials against.
 func (a *Appliance) openAccess(ctx context.Context) (err error) {
-	cfg := access.Config{Database: a.Database, Log: a.Log, Metrics: a.Metrics}
+	cfg := access.Config{
+		Database: a.Database, Deferral: a.Deferral, Copies: cmp.Or(a.Copies, a.outageFiles), CopyIssuers: a.Copies != nil,
+		Log: a.Log, Metrics: a.Metrics,
+	}
 	if a.Identity != nil {
 		cfg.Accounts, cfg.Domain = a.Identity.Follower.Statuses(), a.Identity.Domain
 		a.Rewinds.AddSource("identity", func(context.Context) ([]outage.Rewind, error) { return a.Identity.Follower.ListRewinds(), nil })
@@ -18,7 +22,7 @@ func (a *Appliance) openAccess(ctx context.Context) (err error) {
 	if a.Access, err = access.Open(ctx, cfg); err != nil {
 		return err
 	}
-	if err := a.Access.AdoptSeed(ctx, a.Seed, a.isSeedNew); err != nil {
+	if err := a.Deferral.Do(ctx, func(ctx context.Context) error { return a.Access.AdoptSeed(ctx, a.Seed, a.isSeedNew) }); err != nil {
 		return err
 	}
 	if a.Accounts != nil {

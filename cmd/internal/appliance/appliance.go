@@ -87,7 +87,11 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	}
 	log = slog.New(activity.NewFailures(opts.recentLogs.Attach(log, logring.Appliance).Handler()))
 	capability.Limit(capability.All, 0, log) // activates the reserved ones, and keeps them from children
-	if err := CheckData(ctx, opts.Edition, opts.Config, opts.DataDir); err != nil {
+	if err := opts.Edition.CheckDirectory(opts.DataDir); err != nil {
+		return err
+	}
+	deferral := deferDatabase(ctx, opts, log)
+	if err := deferral.Do(ctx, func(ctx context.Context) error { return checkSchemas(ctx, opts.Edition, opts.Config, opts.DataDir) }); err != nil {
 		return err
 	}
 	lock, err := inplace.LockDataDir(opts.Process, opts.Config, opts.DataDir)
@@ -97,7 +101,7 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	health.AdjustReserve(opts.DataDir)
 	ctx, exit := context.WithCancel(ctx)
 	defer exit()
-	a := &Appliance{Host: newHost(ctx, opts, log, logs), lock: lock, exit: exit}
+	a := &Appliance{Host: newHost(ctx, opts, log, logs), Deferral: deferral, lock: lock, exit: exit}
 	a.features = opts.Plugins.Attach(a)
 	a.Closers.Add(a.Group.Stop)
 	defer func() {
@@ -139,7 +143,8 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 // before the first of their methods that needs it. A witness-only node has only the first group.
 type Appliance struct {
 	*Host
-	Cluster  *member.Member // nil on a single node
+	Cluster  *member.Member  // nil on a single node
+	Deferral *store.Deferral // nil unless the node has started without its database
 	features Features
 	lock     *dirlock.DirLock
 	exit     func() // stops the process without an error
@@ -200,6 +205,7 @@ func (a *Appliance) serve() error {
 	if a.Cluster != nil {
 		a.Cluster.Start()
 	}
+	a.runDeferredSteps()
 	if err := a.WriteWhenPossible(a.announce); err != nil {
 		return err
 	}

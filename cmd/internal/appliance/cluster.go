@@ -27,7 +27,7 @@ func (a *Appliance) openTracing(context.Context) error {
 
 // openCluster claims the database, and opens the cluster port if this node is a member.
 func (a *Appliance) openCluster(ctx context.Context) (err error) {
-	a.claim = member.NewDatabaseClaim(a.Settings, a.DataDir, a.Log)
+	a.claim = member.NewDatabaseClaim(a.Settings, a.DataDir, a.Deferral, a.Log)
 	a.Closers.AddFunc(a.claim.Release)
 	if a.Cluster, err = member.Open(member.Config{
 		Settings: a.Settings, DataDir: a.DataDir, Version: a.Options.Version, Sockets: &a.Options.Process.Sockets, Database: a.claim,

@@ -67,7 +67,7 @@ func (a *Appliance) openCore(ctx context.Context) (err error) {
 	markers := operations.DatabaseMarkers{Store: a.Settings.Store, DataDir: a.DataDir}
 	database := DescribeStore(a.Settings, a.DataDir, a.Options.Plugins.ListDomains())
 	database.SmallCache, database.Log = true, a.Log
-	if c.Store, err = markers.OpenStore(ctx, database, a.features.RepairRestored); err != nil {
+	if c.Store, err = markers.OpenStore(ctx, database, a.Deferral, a.features.RepairRestored); err != nil {
 		return err
 	}
 	a.Closers.Add(c.Store.Close)
@@ -75,7 +75,9 @@ func (a *Appliance) openCore(ctx context.Context) (err error) {
 	if err := a.claim.CheckAdmission(ctx, a.Cluster, true); err != nil {
 		return err
 	}
-	if err := markers.FinishRestore(func() error { return c.Store.Update(ctx, a.features.RepairRestored) }); err != nil {
+	if err := a.Deferral.Do(ctx, func(ctx context.Context) error {
+		return markers.FinishRestore(func() error { return c.Store.Update(ctx, a.features.RepairRestored) })
+	}); err != nil {
 		return err
 	}
 	c.Database, c.Rooms = store.NewMonitor(c.Store), signaling.NewRooms(c.RoomIDs, c.Store)
@@ -90,6 +92,7 @@ func (a *Appliance) openCore(ctx context.Context) (err error) {
 	})
 	if c.Events, err = operations.OpenEvents(operations.EventsConfig{
 		Settings: a.Settings, DataDir: a.DataDir, Version: a.Options.Version, Store: c.Store, Successor: a.IsSuccessor(),
+		Database: c.Database, Spool: c.outageFiles,
 		Cluster: a.Cluster, Applications: c.applicationWebhooks, Log: a.Log, Metrics: a.Metrics,
 	}); err != nil {
 		return err

@@ -40,8 +40,15 @@ func DescribeStore(cfg config.Config, dir string, features []*store.Domain) stor
 // CheckData returns an error if the data directory or the database has data of a feature that the program
 // lacks. It changes neither.
 func CheckData(ctx context.Context, e edition.Edition, cfg config.Config, dir string) error {
-	if err := e.CheckDirectory(dir); err != nil || e == edition.Full || cfg.Cluster.WitnessOnly {
+	if err := e.CheckDirectory(dir); err != nil {
 		return err
+	}
+	return checkSchemas(ctx, e, cfg, dir)
+}
+
+func checkSchemas(ctx context.Context, e edition.Edition, cfg config.Config, dir string) error {
+	if e == edition.Full || cfg.Cluster.WitnessOnly {
+		return nil
 	}
 	name, database := "store.database", DescribeStore(cfg, dir, nil).Database
 	if !store.Remote(database) {

@@ -68,5 +68,5 @@ func (a *installation) startServicesAndBackups() error {
 	for _, process := range a.Services.Descriptors().ListBackupStates(a.DataDir) {
 		schedule.Expose(a.Metrics, process)
 	}
-	return sets.Start(a.Exclusive)
+	return sets.Start(a.Deferral.HoldGroup(a.Exclusive, "backups"))
 }

@@ -13,6 +13,7 @@ const (
 	DatabaseUnavailable  Kind = "database_unavailable"
 	DatabaseLost         Kind = "database_lost"
 	DatabaseRewound      Kind = "database_rewound"
+	LocalCopyUnusable    Kind = "local_copy_unusable"
 	DiskFull             Kind = "disk_full"
 	CertificateInvalid   Kind = "certificate_invalid"
 	Overloaded           Kind = "overloaded"
@@ -47,6 +48,7 @@ var (
 		CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DatabaseRewound, DiskFull, CertificateInvalid, Overloaded,
 		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied, ServiceFailing,
 		BackupLinesOverlap,
+		LocalCopyUnusable,
 	}
 	adviceKinds = []Kind{
 		BackupNotConfigured, BackupFailed, CertificateWarning, DomainsDiffer, PortCollision, SealKeyBesideData,

@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/periodic"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -49,6 +50,12 @@ type Config struct {
 	Domain   string           // of the organization that owns the appliance
 	Log      *slog.Logger
 	Metrics  *obs.Metrics
+
+	Deferral *store.Deferral // may be nil
+	// Copies keeps the revocations for a start without the database. It may be nil.
+	Copies *localcopy.Dir
+	// CopyIssuers adds the issuers of the grants whose tokens name no account, so that those still end with it.
+	CopyIssuers bool
 }
 
 // Stats counts since the start.
@@ -64,6 +71,7 @@ type Grants struct {
 
 	cfg     Config
 	cache   cache
+	copy    localCopy
 	sources map[grant.Kind]grant.Source
 	changed run.Bell
 
@@ -82,7 +90,10 @@ func Open(ctx context.Context, cfg Config) (*Grants, error) {
 	for _, cause := range []grant.Cause{grant.Revoked, grant.AccountEnded, grant.DeviceWiped, grant.SignedOut, grant.RoleLost} {
 		s.stats.Refused[string(cause)] = 0
 	}
-	if err := s.refreshCache(ctx, true); err != nil {
+	if cfg.Deferral.IsPending() {
+		s.loadCopy()
+	}
+	if err := cfg.Deferral.Do(ctx, func(ctx context.Context) error { return s.refreshCache(ctx, true) }); err != nil {
 		return nil, fmt.Errorf("access: read the revoked grants: %w", err)
 	}
 	purge := &periodic.Job{
@@ -94,6 +105,9 @@ func Open(ctx context.Context, cfg Config) (*Grants, error) {
 	obs.Expose(cfg.Metrics, "sotto_grants", s.readStats)
 	s.AddTask("grant purge", purge.Run)
 	s.AddTask("grants", s.pollChanges)
+	if cfg.Copies != nil {
+		s.AddTask("grant copy", s.maintainCopy)
+	}
 	if cfg.Accounts != nil {
 		s.AddTask("grant issuers", s.relayAccountChanges)
 	}
@@ -124,8 +138,9 @@ func (s *Grants) findEnd(ctx context.Context, l grant.Lineage, tokenRoles []stri
 		parent, err := s.cache.lookUp(ctx, l.Grant)
 		if err != nil {
 			s.increment(&s.stats.Unverified)
-			return ""
-		} else if parent.revoked {
+			parent = s.copy.findRow(l.Grant)
+		}
+		if parent.revoked {
 			break
 		}
 		l, tokenRoles = parent.getIssuerLineage(), parent.listTokenRoles()

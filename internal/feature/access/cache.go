@@ -25,6 +25,7 @@ type cache struct {
 	mu            sync.Mutex
 	revision      int64
 	changes       int64 // of revision, which can repeat a value
+	refreshedAt   time.Time
 	revoked       map[string]bool
 	recent, older map[string]row
 }
@@ -118,6 +119,6 @@ func (c *cache) refresh(ctx context.Context, complete bool) (changed bool, err e
 	if changed = c.stale || revision != c.revision; changed {
 		c.changes++
 	}
-	c.revision, c.stale = revision, false
+	c.revision, c.stale, c.refreshedAt = revision, false, time.Now()
 	return changed, nil
 }

@@ -4,18 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"log/slog"
 	"net/http"
 	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/refusals"
 	"github.com/sotto-edge/sotto/internal/control/usage"
-	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/turn"
@@ -35,16 +32,18 @@ type activityLog struct {
 // send all day.
 const readInterval = time.Hour
 
-func newActivityLog(cfg config.Activity, db *store.Store, version string, successor bool, log *slog.Logger, metrics *obs.Metrics) activityLog {
-	counter := &usageCounter{Recorder: usage.New(db, log), starts: map[string]time.Time{}}
-	d := activityLog{activity.New(activity.Config{Store: db, Keep: time.Duration(cfg.KeepDays) * 24 * time.Hour, Log: log}), counter, version, new(atomic.Bool)}
-	if f, ok := log.Handler().(*activity.Failures); ok {
+func newActivityLog(cfg EventsConfig) activityLog {
+	counter := &usageCounter{Recorder: usage.New(cfg.Store, cfg.Log), starts: map[string]time.Time{}}
+	entries := activity.Config{Store: cfg.Store, Keep: time.Duration(cfg.Settings.Activity.KeepDays) * 24 * time.Hour, Log: cfg.Log}
+	entries.Internal.Database, entries.Internal.Spool = cfg.Database, cfg.Spool
+	d := activityLog{activity.New(entries), counter, cfg.Version, new(atomic.Bool)}
+	if f, ok := cfg.Log.Handler().(*activity.Failures); ok {
 		f.KeepIn(d.Log)
 	}
-	metrics.ExposeJob(counter.Job)
-	obs.Expose(metrics, "sotto_activity", func() (activity.Stats, error) { return d.Stats(), nil })
-	if d.running.Store(!successor); !successor {
-		d.Add(activity.Entry{Kind: activity.Admin, Event: "server.started", Object: version})
+	cfg.Metrics.ExposeJob(counter.Job)
+	obs.Expose(cfg.Metrics, "sotto_activity", func() (activity.Stats, error) { return d.Stats(), nil })
+	if d.running.Store(!cfg.Successor); !cfg.Successor {
+		d.Add(activity.Entry{Kind: activity.Admin, Event: "server.started", Object: cfg.Version})
 	}
 	return d
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/refusals"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -17,7 +16,7 @@ import (
 // Row AU2: a handler's panic is recorded as a failure, unless it is http.ErrAbortHandler.
 func TestPanicIsRecorded(t *testing.T) {
 	failures := activity.NewFailures(slog.DiscardHandler)
-	d := newActivityLog(config.Activity{}, storetest.Open(t, storetest.SQLite.Fresh(t), activity.Domain), "test", false, slog.New(failures), obs.NewMetrics("test"))
+	d := newActivityLog(EventsConfig{Store: storetest.Open(t, storetest.SQLite.Fresh(t), activity.Domain), Version: "test", Log: slog.New(failures), Metrics: obs.NewMetrics("test")})
 	for _, p := range []any{http.ErrAbortHandler, "index out of range"} {
 		mux := http.NewServeMux()
 		mux.Handle("/api/", refusals.Wrap(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(p) }), d.Log, slog.New(failures)))

@@ -34,9 +34,9 @@ func (m DatabaseMarkers) getRestoredFile() string {
 
 // OpenStore opens the appliance's database. It replaces a lost SQLite file, and records that. It refuses
 // an emptied PostgreSQL database, whose replacement the other nodes would back up.
-func (m DatabaseMarkers) OpenStore(ctx context.Context, cfg store.Config, repair func(*store.Tx) error) (*store.Store, error) {
-	marker := lossmarker.Marker{Dir: m.DataDir, Store: cfg}
-	err := marker.Check(ctx)
+func (m DatabaseMarkers) OpenStore(ctx context.Context, cfg store.Config, deferral *store.Deferral, repair func(*store.Tx) error) (*store.Store, error) {
+	marker := lossmarker.Marker{Dir: m.DataDir, Store: cfg, Deferral: deferral}
+	err := deferral.Do(ctx, marker.Check)
 	if errors.Is(err, lossmarker.ErrLost) && !store.Remote(cfg.Database) {
 		err = atomicfile.Put(m.getLostFile(), nil, 0o600)
 	}

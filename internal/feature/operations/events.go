@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/usage"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/lifecycle"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -29,6 +30,8 @@ type EventsConfig struct {
 	DataDir  string
 	Version  string
 	Store    *store.Store
+	Database *store.Monitor
+	Spool    *localcopy.Dir // for the activity log during an outage; may be nil
 	// Successor is set in the new process of an in-place upgrade, which records no start.
 	Successor bool
 	Cluster   *member.Member // nil on a single node
@@ -53,7 +56,7 @@ type Events struct {
 
 // OpenEvents records the start of the server. Close records its end.
 func OpenEvents(cfg EventsConfig) (_ *Events, err error) {
-	e := &Events{log: newActivityLog(cfg.Settings.Activity, cfg.Store, cfg.Version, cfg.Successor, cfg.Log, cfg.Metrics)}
+	e := &Events{log: newActivityLog(cfg)}
 	e.Activity, e.Usage, e.Close = e.log.Log, e.log.usage.Recorder, e.close
 	// A crash of a single node ends all meetings without an event; receivers learn of it from the next
 	// start. Meetings outlive an upgrade, and the processes of a cluster.

@@ -2,12 +2,15 @@ package operations
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/lossmarker"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -40,7 +43,12 @@ func addHealthChecks(cfg *Config, monitor *health.Monitor) {
 
 func listFaults(cfg *Config, now time.Time) []health.Fault {
 	faults := cfg.Services.ListFaults(now)
-	if !cfg.Database.Available() {
+	if err := cfg.Deferral.GetError(); err != nil {
+		faults = append(faults, health.Fault{
+			Kind: health.DatabaseUnavailable, Subject: "database", Found: "store.database answers, but this node cannot use it: " + oneline.Format(err),
+			Remedy: "remove the cause; the node keeps trying",
+		})
+	} else if !cfg.Database.Available() {
 		faults = append(faults, health.Fault{
 			Kind: health.DatabaseUnavailable, Subject: "database", Found: "store.database does not answer", Remedy: databaseRemedy,
 		})
@@ -67,6 +75,23 @@ func listFaults(cfg *Config, now time.Time) []health.Fault {
 		faults = append(faults, health.Fault{Kind: health.CertificateWarning, Subject: "certificate", Found: problem.Found, Remedy: problem.Remedy})
 	}
 	return append(faults, listOverloadFaults(cfg.Media.Load())...)
+}
+
+// NewCopyCheck returns the check of what a node keeps on its disk for a time without the database.
+func NewCopyCheck(dirs ...*localcopy.Dir) health.Check {
+	return func(context.Context) []health.Fault {
+		var problems error
+		for _, dir := range dirs {
+			problems = errors.Join(problems, dir.FindProblems())
+		}
+		if problems == nil {
+			return nil
+		}
+		return []health.Fault{{
+			Kind: health.LocalCopyUnusable, Subject: "local copy", Found: oneline.Format(problems),
+			Remedy: "check the disk and the clock, and restore the link to the database, from which the node renews the copy",
+		}}
+	}
 }
 
 // listOverloadFaults never makes the node unready: a load balancer would cut off its meetings, and

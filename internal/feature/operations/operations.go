@@ -60,6 +60,7 @@ type Config struct {
 
 	Certificate *tlscert.Source // of the HTTPS port
 	Database    *store.Monitor
+	Deferral    *store.Deferral // may be nil
 	Events      *Events
 	Meetings    *signaling.Service
 	Media       *sfu.Node

@@ -58,6 +58,9 @@ acme = {directory = %q, ca_file = %q}`, name, ca.Directory, roots)))
 	if !bytes.Equal(issued[0], issued[1]) || ca.Orders() != 1 {
 		t.Errorf("want one certificate from one order, got %d orders", ca.Orders())
 	}
+	cluster.Database.Stop()
+	restartWithoutDatabase(t, answering)
+	must.Get(ca.FetchCertificate(must.Context(t), answering.HTTPS().String(), name))(t)
 }
 
 // The client that a trusted proxy names has one limit on wrong meeting codes at all nodes.

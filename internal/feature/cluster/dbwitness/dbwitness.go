@@ -53,6 +53,8 @@ type Handler interface {
 type Config struct {
 	// Database is the connection string. If it is empty, the Witness is never available.
 	Database string
+	// Deferral, if not nil, delays the first connection.
+	Deferral *store.Deferral
 	// Self needs only ID and Link.
 	Self        node.Info
 	ListMembers func() []node.Info
@@ -80,7 +82,7 @@ func New(cfg Config) *Witness {
 // Run keeps a connection to the primary until the context ends. The tables of Domain must exist.
 func (w *Witness) Run(ctx context.Context, h Handler) error {
 	backoff := run.Backoff{Shortest: pollInterval, Longest: reportInterval}
-	for first := true; w.cfg.Database != "" && ctx.Err() == nil; first = false {
+	for first := true; w.cfg.Database != "" && w.cfg.Deferral.Wait(ctx) && ctx.Err() == nil; first = false {
 		c, err := connect(ctx, w.cfg.Database)
 		if err == nil {
 			err = w.serveConnection(ctx, c, h)

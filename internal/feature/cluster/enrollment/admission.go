@@ -29,6 +29,9 @@ const retryInterval = time.Second
 // readiness socket and keeps checking, so that it starts as soon as it has joined. Any other instance
 // returns the reason.
 func (in Instance) Await(ctx context.Context, readySocket string, log *slog.Logger) (err error) {
+	if err := in.awaitDatabase(ctx, readySocket, log); err != nil || ctx.Err() != nil {
+		return err
+	}
 	var refused refusal
 	admit := func() error {
 		if err := in.adoptDomain(ctx, log); err != nil {
@@ -66,6 +69,26 @@ func (in Instance) Await(ctx context.Context, readySocket string, log *slog.Logg
 			log.Error("the service does not start", "reason", refused)
 		}
 	}
+}
+
+// awaitDatabase lets a supervised instance wait out an outage, and report it as a running one does.
+func (in Instance) awaitDatabase(ctx context.Context, readySocket string, log *slog.Logger) error {
+	if !in.Supervised {
+		return nil
+	}
+	deferral := in.Schema.Describe(in.Dir, in.Database).LossMarker().Defer(ctx, log)
+	if deferral == nil {
+		return nil
+	}
+	listener, err := door.Unix(readySocket)
+	if err != nil {
+		return err
+	}
+	group := run.NewGroup(ctx)
+	group.Go("readiness", httpserver.Service(listener, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, store.ErrNotWritable.Error(), http.StatusServiceUnavailable)
+	}), log))
+	return errors.Join(deferral.Run(ctx), group.Stop())
 }
 
 func (in Instance) checkAdmission(ctx context.Context) (err error) {

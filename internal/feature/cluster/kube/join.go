@@ -155,6 +155,9 @@ func (j Joiner) admitOthers(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, databaseTimeout)
 	defer cancel()
+	if err := store.CheckReachable(ctx, j.Config.Store.Database); err != nil { // a member starts without it
+		return err
+	}
 	db, err := store.Open(ctx, j.storeConfig())
 	if err != nil {
 		return err

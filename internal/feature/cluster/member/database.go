@@ -7,9 +7,12 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"path/filepath"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbclaim"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -18,6 +21,12 @@ import (
 
 // firstNodeRow names the node that created the cluster. Only a cluster's database has it.
 const firstNodeRow = "cluster/first-node"
+
+// firstNodeFile, in the cluster directory, is a copy of firstNodeRow.
+const firstNodeFile = "first-node"
+
+// peerComparisonTimeout bounds the time for which a lost peer delays revocations after an outage.
+const peerComparisonTimeout = 300 * time.Millisecond
 
 // requireSharedDatabase returns an error if a cluster member with this configuration would use SQLite.
 func requireSharedDatabase(cfg config.Config) error {
@@ -32,13 +41,14 @@ func requireSharedDatabase(cfg config.Config) error {
 type DatabaseClaim struct {
 	url, dataDir string // url is empty for SQLite and on a witness-only node
 	log          *slog.Logger
+	deferral     *store.Deferral
 	claim        *dbclaim.Claim
 	holding      *run.Group
 }
 
 // NewDatabaseClaim returns a claim that has not been acquired.
-func NewDatabaseClaim(cfg config.Config, dataDir string, log *slog.Logger) *DatabaseClaim {
-	d := &DatabaseClaim{dataDir: dataDir, log: log}
+func NewDatabaseClaim(cfg config.Config, dataDir string, deferral *store.Deferral, log *slog.Logger) *DatabaseClaim {
+	d := &DatabaseClaim{dataDir: dataDir, deferral: deferral, log: log}
 	if !cfg.Cluster.WitnessOnly {
 		d.url = cfg.Store.Database
 	}
@@ -64,9 +74,10 @@ func (d *DatabaseClaim) Release() {
 
 // CheckAdmission refuses to start on a database that another installation is using, and asks the
 // peers whether this node may start. m is nil on a single node. If the database is unreachable, for
-// which the store waits, a second call with storeOpen completes the check.
+// which the store waits, a second call with storeOpen completes the check. A node that starts
+// without the database asks its peers now, and defers the rest.
 func (d *DatabaseClaim) CheckAdmission(ctx context.Context, m *Member, storeOpen bool) error {
-	if d.holding != nil || storeOpen && d.claim == nil {
+	if d.holding != nil || storeOpen && (d.claim == nil || d.deferral != nil) {
 		return nil
 	}
 	if d.url != "" {
@@ -76,24 +87,70 @@ func (d *DatabaseClaim) CheckAdmission(ctx context.Context, m *Member, storeOpen
 			}
 			d.claim = dbclaim.New(d.url, nameInstallation(m, d.dataDir))
 		}
-		err := d.claim.Acquire(ctx)
-		switch {
-		case errors.Is(err, dbclaim.ErrInUse) && m != nil:
-			return fmt.Errorf("store.database: %w, and it is not a member of this cluster: stop it, or give it a database of its own", err)
-		case errors.Is(err, dbclaim.ErrInUse):
-			return fmt.Errorf("store.database: %w: to share it, form a cluster (`sotto ctl cluster init` and `token` there, `sotto ctl cluster join` here); otherwise stop that appliance or use another database", err)
-		case err == nil || storeOpen:
-			d.holding = run.NewGroup(context.Background())
-			d.holding.Go("database claim", func(ctx context.Context) error {
-				d.claim.Hold(ctx, d.log)
-				return nil
-			})
+		if d.deferral != nil {
+			_ = d.deferral.Do(ctx, func(ctx context.Context) error { return d.completeAdmission(ctx, m) }) // only queues it
+		} else if err := d.acquireClaim(ctx, m); errors.Is(err, dbclaim.ErrInUse) {
+			return err
+		} else if err == nil || storeOpen {
+			d.holdClaim()
 		}
 	}
+	return m.checkPeers(ctx)
+}
+
+// completeAdmission is the deferred part of CheckAdmission.
+func (d *DatabaseClaim) completeAdmission(ctx context.Context, m *Member) error {
+	if d.holding == nil {
+		if err := d.acquireClaim(ctx, m); err != nil {
+			return err
+		}
+		d.holdClaim()
+	}
+	ctx, cancel := context.WithTimeout(ctx, peerComparisonTimeout)
+	defer cancel()
+	return m.checkPeers(ctx)
+}
+
+func (d *DatabaseClaim) acquireClaim(ctx context.Context, m *Member) error {
+	err := d.claim.Acquire(ctx)
+	switch {
+	case errors.Is(err, dbclaim.ErrInUse) && m != nil:
+		return fmt.Errorf("store.database: %w, and it is not a member of this cluster: stop it, or give it a database of its own", err)
+	case errors.Is(err, dbclaim.ErrInUse):
+		return fmt.Errorf("store.database: %w: to share it, form a cluster (`sotto ctl cluster init` and `token` there, `sotto ctl cluster join` here); otherwise stop that appliance or use another database", err)
+	}
+	return err
+}
+
+func (d *DatabaseClaim) holdClaim() {
+	d.holding = run.NewGroup(context.Background())
+	d.holding.Go("database claim", func(ctx context.Context) error {
+		d.claim.Hold(ctx, d.log)
+		return nil
+	})
+}
+
+// checkPeers accepts the nil Member of a single node.
+func (m *Member) checkPeers(ctx context.Context) error {
 	if m == nil {
 		return nil
 	}
 	return explainMembershipError(m.Members.CheckPeers(ctx))
+}
+
+// findFirstNode returns the name of the node that created the cluster: a node can join only through a running
+// member, so that is the first to get here. Without the database, it returns the answer of the last start.
+func (m *Member) findFirstNode(ctx context.Context, db *store.Store) (string, error) {
+	file := filepath.Join(m.dir, firstNodeFile)
+	saved, _ := os.ReadFile(file) // without it, the node creates no service
+	first := string(saved)
+	err := m.deferral.Do(ctx, func(ctx context.Context) (err error) {
+		if first, err = sharedstate.Agree(ctx, db, firstNodeRow, string(m.Members.Self().ID)); err == nil && first != string(saved) {
+			_ = atomicfile.Put(file, []byte(first), 0o600) // a full disk must not prevent the start
+		}
+		return err
+	})
+	return first, err
 }
 
 // checkNewNode keeps a node with an empty data directory from a cluster's database. While no member holds the

@@ -34,6 +34,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/tickets"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/periodic"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -82,6 +83,7 @@ type Member struct {
 	replicas *replication
 	rules    locationRules // zero on a witness-only node
 	witness  *dbwitness.Witness
+	deferral *store.Deferral
 	log      *slog.Logger
 	metrics  *obs.Metrics
 	renewal  *periodic.Job // of the node certificate
@@ -103,7 +105,7 @@ func Open(cfg Config) (*Member, error) {
 		}
 		return nil, nil
 	}
-	m := &Member{dir: dir, log: cfg.Log, metrics: cfg.Metrics, fail: cfg.Stop, tracer: cfg.Tracer}
+	m := &Member{dir: dir, log: cfg.Log, metrics: cfg.Metrics, fail: cfg.Stop, tracer: cfg.Tracer, deferral: cfg.Database.deferral}
 	if err := m.loadMembership(cfg.Settings); err != nil {
 		return nil, err
 	}
@@ -120,7 +122,7 @@ func Open(cfg Config) (*Member, error) {
 	}
 	m.Links = m.newLinks()
 	m.witness = dbwitness.New(dbwitness.Config{
-		Database: cfg.Database.url, Self: node.Info{ID: m.identity.Name(), Link: addr}, Log: cfg.Log,
+		Database: cfg.Database.url, Deferral: m.deferral, Self: node.Info{ID: m.identity.Name(), Link: addr}, Log: cfg.Log,
 		ListMembers: func() []node.Info { return m.Members.List() },
 	})
 	m.Members = gossip.New(gossip.Config{
@@ -252,7 +254,10 @@ func (m *Member) Start() {
 	})
 	m.serving.Go("cluster links", m.Links.Serve)
 	if m.routing != nil {
-		storeAcceptedFence(m.dir, m.log)
+		_ = m.deferral.Do(context.Background(), func(context.Context) error {
+			storeAcceptedFence(m.dir, m.log)
+			return nil
+		})
 		m.routing.start()
 	}
 	m.replicas.start(m.witness)

@@ -55,13 +55,12 @@ type PeerServices struct {
 // OpenPeerServices connects to the state that the nodes share in their database. Call its methods
 // before you start its tasks.
 func (m *Member) OpenPeerServices(ctx context.Context, database string) (*PeerServices, error) {
-	db, err := store.Open(ctx, store.Config{Database: database, Domains: []*store.Domain{sharedstate.Domain}, Connections: 4})
+	db, err := m.deferral.Open(ctx, store.Config{Database: database, Domains: []*store.Domain{sharedstate.Domain}, Connections: 4})
 	if err != nil {
 		return nil, err
 	}
-	// A node can join only through a running member, so the first to get here has created the cluster.
 	self := string(m.Members.Self().ID)
-	first, err := sharedstate.Agree(ctx, db, firstNodeRow, self)
+	first, err := m.findFirstNode(ctx, db)
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}

@@ -16,6 +16,7 @@ export default {
   'kind.database_unavailable': 'Database unavailable',
   'kind.database_lost': 'Database lost',
   'kind.database_rewound': 'Database went back in time',
+  'kind.local_copy_unusable': 'Local copy unusable',
   'kind.disk_full': 'Disk full',
   'kind.certificate_invalid': 'Invalid certificate',
   'kind.backup_lines_overlap': 'Another copy backs up to the same destination',

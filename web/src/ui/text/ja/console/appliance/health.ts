@@ -18,6 +18,7 @@ export default {
   'kind.database_unavailable': 'データベースが利用不可',
   'kind.database_lost': 'データベースの消失',
   'kind.database_rewound': 'データベースの巻き戻り',
+  'kind.local_copy_unusable': 'ローカルコピーが利用不可',
   'kind.disk_full': 'ディスクの空き容量不足',
   'kind.certificate_invalid': '証明書が無効',
   'kind.backup_lines_overlap': '別の複製環境が同じ保存先にバックアップ中',

@@ -1,0 +1,56 @@
+package access
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/storage/localcopy"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
+)
+
+func TestStartFromCopy(t *testing.T) {
+	eachEngine(t, func(f fixture) {
+		dir := f.TempDir()
+		start := func(lifetime time.Duration, problem error) *Grants {
+			f.Helper()
+			cfg, absent := f.cfg, "host="+dir
+			cfg.Deferral, cfg.Metrics = store.Defer(f.Context(), absent, cfg.Log), obs.NewMetrics("test")
+			db := must.Get(cfg.Deferral.Open(f.Context(), store.Config{Database: absent}))(f)
+			f.Cleanup(func() { _ = db.Close() })
+			cfg.Database, cfg.Copies = db, must.Get(localcopy.Open(dir, [32]byte{}, lifetime))(f)
+			node := must.Get(Open(f.Context(), cfg))(f)
+			node.copy.changes = -1
+			if node.saveCopy(); !errors.Is(cfg.Copies.FindProblems(), problem) { // nothing is renewed without the database
+				f.Errorf("problem: %v, want %v", cfg.Copies.FindProblems(), problem)
+			}
+			return node
+		}
+		start(time.Hour, fs.ErrNotExist)
+
+		administrator := ann
+		administrator.Binding = grant.BindRoles
+		revoked, derived := f.issue(grant.OpenerToken, ann), f.issue(grant.HostToken, f.issue(grant.OpenerToken, administrator))
+		f.cfg.Copies, f.cfg.CopyIssuers = must.Get(localcopy.Open(dir, [32]byte{}, time.Hour))(f), true
+		f.readIssuers(f.Context())
+		f.saveCopy()
+		must.Succeed(f, f.Revoke(f.Context(), revoked.Grant))
+		f.saveCopy()
+
+		node := start(time.Hour, nil)
+		f.expect(node, revoked, grant.Revoked)
+		f.expect(node, derived, nil)
+		f.disableAnn()
+		f.expect(node, grant.Lineage{Grant: derived.Grant}, grant.AccountEnded)
+
+		f.expect(start(time.Nanosecond, localcopy.ErrExpired), grant.Lineage{Grant: revoked.Grant}, grant.Revoked)
+		must.Succeed(f, os.Truncate(filepath.Join(dir, "local-copy", copyName), 40))
+		start(time.Hour, localcopy.ErrDamaged)
+	})
+}
