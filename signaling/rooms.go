@@ -222,7 +222,7 @@ func (r *Rooms) Door(ctx context.Context, room string) (Door, error) {
 // SetDoor implements Directory.
 func (r *Rooms) SetDoor(ctx context.Context, room string, d Door) error {
 	if r.getCopy().Update(room, func(c *roomcopy.Record) {
-		c.Door = roomcopy.Door{Lobby: d.Lobby, Locked: d.Locked, Colleagues: string(d.Colleagues), History: string(d.History)}
+		c.Admission = roomcopy.Admission{Lobby: d.Lobby, Locked: d.Locked, Colleagues: string(d.Colleagues), History: string(d.History)}
 		c.Barred = strings.Join(d.Barred, " ")
 	}) {
 		return nil

@@ -133,13 +133,13 @@ func (s roomSync) MergeRoom(ctx context.Context, e roomcopy.Entry) error {
 				_, err = tx.Exec(q, args...)
 			}
 		}
-		door, known := stored.Door, strings.Fields(base.Barred+" "+stored.Barred)
-		if door == base.Door {
-			door = site.Door
+		admission, known := stored.Admission, strings.Fields(base.Barred+" "+stored.Barred)
+		if admission == base.Admission {
+			admission = site.Admission
 		}
 		removed := slices.DeleteFunc(strings.Fields(site.Barred), func(entry string) bool { return slices.Contains(known, entry) })
 		barred := strings.Join(appendBarred(strings.Fields(stored.Barred), removed...), " ")
-		executeIf(door != stored.Door || len(removed) > 0, setDoor, e.Room, number[door.Lobby], number[door.Locked], barred, door.Colleagues, door.History)
+		executeIf(admission != stored.Admission || len(removed) > 0, setDoor, e.Room, number[admission.Lobby], number[admission.Locked], barred, admission.Colleagues, admission.History)
 
 		before, policy, current := getRecordPolicy(base), getRecordPolicy(site), getRecordPolicy(stored)
 		executeIf(policy != before && (current == before || policy.rank() > current.rank()), setEncryption, e.Room, site.Encryption, number[site.ZeroTrust])

@@ -27,15 +27,15 @@ const (
 	maxNewRooms = 2000
 )
 
-// Door is a room's admission policy.
-type Door struct {
+// Admission is a room's admission policy.
+type Admission struct {
 	Lobby, Locked       bool   `json:",omitzero"`
 	Colleagues, History string `json:",omitzero"`
 }
 
 // Record has a room's columns from all tables that admission reads. Its field names are stored.
 type Record struct {
-	Door
+	Admission
 	Barred, Closure, Encryption                   string `json:",omitzero"`
 	Organization, Application, Owner, Space       string `json:",omitzero"`
 	Code, PersonalOf                              string `json:",omitzero"`

@@ -3,8 +3,10 @@
 package clustertest
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -113,4 +115,71 @@ func TestCutOffSiteKeepsItsMeetings(t *testing.T) {
 			wantFailure(t, dialNode(t, cluster, branch[0]).ask(join), wire.RoomLocked) // admitted by the branch alone
 		})
 	}
+}
+
+func TestCutOffSiteStartsMeetings(t *testing.T) {
+	cluster, center, branch := startCenterAndBranch(t, 2, "autonomy_hours = 72")
+	owner := http.Header{"Authorization": {"Bearer " + must.Get(cluster.OwnerToken())(t)}}
+	create := func(n *lab.Node) *meeting {
+		var opened wire.Meeting
+		must.Eventually(t, func() error {
+			if status, _ := callNode(t, cluster, n, "/api/v1/meetings", owner, wire.MeetingRequest{Lobby: true}, &opened); opened.Room == "" {
+				return fmt.Errorf("%s answered %d", n, status)
+			}
+			return nil
+		})
+		return newMeeting(t, cluster, opened)
+	}
+	expectRefusal := func(m *meeting, n *lab.Node, code wire.Code) {
+		t.Helper()
+		must.Eventually(t, func() error {
+			socket := dialNode(t, cluster, n)
+			defer socket.conn.CloseNow()
+			if failure := socket.ask(&wire.Join{Version: wire.Version, Token: m.requestToken(center), Name: "raw"}).(*wire.Failure); failure.Error.Code != code {
+				return &failure.Error
+			}
+			return nil
+		})
+	}
+	known, createdAt := create(center), time.Now()
+	for _, n := range branch {
+		must.Eventually(t, func() error {
+			info, err := os.Stat(n.DataDir + "/local-copy/rooms")
+			if err == nil && info.ModTime().Sub(createdAt) < 2*time.Second {
+				err = os.ErrNotExist
+			}
+			return err
+		})
+	}
+	must.Succeed(t, cluster.CutSite(branch...))
+	for _, n := range branch {
+		waitForReadiness(t, n, http.StatusOK, "database")
+	}
+	own, unknown := create(branch[0]), create(center)
+	expectRefusal(own, branch[1], wire.InLobby)
+
+	must.Succeed(t, errors.Join(branch[0].Kill(), branch[1].Kill(), os.Truncate(branch[0].DataDir+"/local-copy/rooms", 100)))
+	must.Succeed(t, branch[0].Start(must.Context(t)))
+	waitForReadiness(t, branch[0], http.StatusOK, "damaged")
+	expectRefusal(known, branch[0], wire.Unavailable)
+	must.Succeed(t, branch[1].Start(must.Context(t)))
+	for _, m := range []*meeting{known, own} {
+		for _, n := range slices.Backward(branch) {
+			expectRefusal(m, n, wire.InLobby)
+			m.join("host", through(n), asHost, withoutVideo)
+		}
+		m.waitForMedia()
+	}
+	expectRefusal(unknown, branch[1], wire.Unavailable)
+
+	must.Succeed(t, cluster.Heal())
+	for _, n := range branch {
+		waitForReadiness(t, n, http.StatusOK, "")
+	}
+	own.join("far", through(center), asHost, withoutVideo)
+	own.waitForMedia()
+	for _, p := range slices.Clone(own.participants) {
+		own.leave(p)
+	}
+	expectRefusal(own, center, wire.InLobby)
 }
