@@ -123,15 +123,33 @@ var o = 1e4, s = () => Promise.resolve(null);
 function c(e, t, n) {
 	return l("POST", e, t, n);
 }
-async function l(e, t, n, r, a = null) {
-	let c = r ? { authorization: `Bearer ${r}` } : await s(e, t.split("?")[0], a), u = {
+async function l(e, t, n, r) {
+	if (r) return d(await u(e, t, n, { authorization: `Bearer ${r}` }));
+	let a = [];
+	for (;;) {
+		let r = await s(e, t.split("?")[0], a.at(-1) ?? null), o = await u(e, t, n, r);
+		if (o.headers.has("sotto-cut-off")) {
+			let r = await u(e, t, n, null);
+			if (r.status === 401) throw new i("site_cut_off");
+			return d(r);
+		}
+		let c = o.headers.get("dpop-nonce") ?? "";
+		if (o.status !== 401 || !r || a.some((e) => !e.nonce == !c)) return d(o);
+		a.push({
+			authorization: r.authorization ?? "",
+			nonce: c
+		});
+	}
+}
+async function u(e, t, n, r) {
+	let a = {
 		"content-type": "application/json",
-		...c
-	}, d;
+		...r
+	};
 	try {
-		d = await fetch(t, {
+		return await fetch(t, {
 			method: e,
-			headers: u,
+			headers: a,
 			body: n ? JSON.stringify(n) : null,
 			credentials: "omit",
 			signal: AbortSignal.timeout(o)
@@ -139,26 +157,24 @@ async function l(e, t, n, r, a = null) {
 	} catch (e) {
 		throw new i("network", String(e));
 	}
-	let f = await d.text().catch(() => ""), p = null;
+}
+async function d(e) {
+	let t = await e.text().catch(() => ""), n = null;
 	try {
-		p = JSON.parse(f);
+		n = JSON.parse(t);
 	} catch {}
-	if (f.startsWith("BEGIN:VCALENDAR") && (p = f), d.ok && p !== null) return p;
-	if (d.status === 401 && !r && c && !a) return l(e, t, n, r, {
-		authorization: c.authorization ?? "",
-		nonce: d.headers.get("dpop-nonce") ?? ""
-	});
-	let m = p?.error, h = m?.retryAfterMs || Number(d.headers.get("retry-after")) * 1e3 || 0;
-	throw m?.code ? new i(m.code, m.message, h) : d.status === 401 ? new i("unauthorized") : d.status === 403 ? new i("forbidden") : d.status === 404 ? new i("not_found") : d.status === 429 ? new i("rate_limited", "", h) : new i(d.status >= 502 ? "network" : "internal", `status ${d.status}`, h);
+	if (t.startsWith("BEGIN:VCALENDAR") && (n = t), e.ok && n !== null) return n;
+	let r = n?.error, a = r?.retryAfterMs || Number(e.headers.get("retry-after")) * 1e3 || 0;
+	throw r?.code ? new i(r.code, r.message, a) : e.status === 401 ? new i("unauthorized") : e.status === 403 ? new i("forbidden") : e.status === 404 ? new i("not_found") : e.status === 429 ? new i("rate_limited", "", a) : new i(e.status >= 502 ? "network" : "internal", `status ${e.status}`, a);
 }
 // src/lib/account/name.ts
-var u = [
+var f = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], d = [
+], p = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -167,54 +183,54 @@ var u = [
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function f(e) {
+function m(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(u), t(d)].filter(Boolean).join(" · ");
+	return [t(f), t(p)].filter(Boolean).join(" · ");
 }
 // src/lib/account/bytes.ts
-var p = new TextEncoder();
-function m(e) {
-	return p.encode(e);
+var h = new TextEncoder();
+function g(e) {
+	return h.encode(e);
 }
-function h(...e) {
+function _(...e) {
 	let t = new Uint8Array(e.reduce((e, t) => e + t.length, 0)), n = 0;
 	for (let r of e) t.set(r, n), n += r.length;
 	return t;
 }
-function g(e, t) {
+function v(e, t) {
 	let n = new Uint8Array(t);
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function _(e) {
-	return h(g(e.length, 2), e);
+function y(e) {
+	return _(v(e.length, 2), e);
 }
-function v(e, t) {
+function b(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function y(e) {
+function x(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function b(e) {
+function S(e) {
 	try {
 		let t = atob(e.replaceAll("-", "+").replaceAll("_", "/")), n = new Uint8Array(t.length);
 		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
 		return n;
 	} catch {
-		throw S();
+		throw C();
 	}
 }
-function x(e) {
+function ee(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function ee(e) {
+async function te(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var S = () => new i("sealed", "malformed message"), C = class {
+var C = () => new i("sealed", "malformed message"), w = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -224,28 +240,28 @@ var S = () => new i("sealed", "malformed message"), C = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw S();
+		if (e > this.left) throw C();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw S();
+		if (!Number.isSafeInteger(t)) throw C();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw S();
+		if (this.left > 0) throw C();
 	}
-}, te = [
+}, ne = [
 	"session",
 	"outbox",
 	"cache",
 	"callChats"
-], ne = (e) => e === "trust" || e === "lock" || e === "outbox", re = (e) => `encrypted ${e}`;
-async function ie(e, t, n) {
-	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: y(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
+], re = (e) => e === "trust" || e === "lock" || e === "outbox", ie = (e) => `encrypted ${e}`;
+async function ae(e, t, n) {
+	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: x(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]), o = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
@@ -256,59 +272,59 @@ async function ie(e, t, n) {
 		data: await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: o,
-			additionalData: m(e)
-		}, a, m(i))
+			additionalData: g(e)
+		}, a, g(i))
 	};
 }
-async function ae(e, { iv: t, data: n, keys: r }, i) {
+async function oe(e, { iv: t, data: n, keys: r }, i) {
 	if (!i) return;
 	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
 		name: "AES-GCM",
 		iv: t,
-		additionalData: m(e)
+		additionalData: g(e)
 	}, i, n));
-	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? b(t.$bytes) : t);
+	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? S(t.$bytes) : t);
 }
-function oe(e, t) {
-	let n = async (e) => te.includes(e) ? t?.() : void 0;
+function se(e, t) {
+	let n = async (e) => ne.includes(e) ? t?.() : void 0;
 	async function r(t) {
 		let r = await n(t), i = await e.get(t);
-		if (ne(t) && !r) return i;
-		i !== void 0 && await e.move(t, re(t), await ie(t, i, r)).catch(() => void 0);
-		let a = await e.get(re(t));
-		return a ? ae(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
+		if (re(t) && !r) return i;
+		i !== void 0 && await e.move(t, ie(t), await ae(t, i, r)).catch(() => void 0);
+		let a = await e.get(ie(t));
+		return a ? oe(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
 	}
 	return {
 		get: (e) => r(e),
 		put: async (t, r) => {
 			let i = await n(t);
-			return ne(t) && !i ? e.write(t, r, [re(t)]) : e.write(re(t), await ie(t, r, i), [t]);
+			return re(t) && !i ? e.write(t, r, [ie(t)]) : e.write(ie(t), await ae(t, r, i), [t]);
 		},
-		delete: (t) => e.write(t, void 0, [t, re(t)])
+		delete: (t) => e.write(t, void 0, [t, ie(t)])
 	};
 }
 // src/lib/account/vault.ts
-var se = "account";
-async function ce(e = "sotto", t) {
+var ce = "account";
+async function le(e = "sotto", t) {
 	try {
 		let n = indexedDB.open(e, 1);
-		return n.onupgradeneeded = () => n.result.createObjectStore(se), de(oe(ue(await le(n)), t));
+		return n.onupgradeneeded = () => n.result.createObjectStore(ce), fe(se(de(await ue(n)), t));
 	} catch {
-		return fe();
+		return pe();
 	}
 }
-function le(e) {
+function ue(e) {
 	return new Promise((t, n) => {
 		e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
-function ue(e) {
+function de(e) {
 	let t = (t) => new Promise((n, r) => {
-		let i = e.transaction(se, "readwrite", { durability: "strict" });
-		t(i.objectStore(se)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+		let i = e.transaction(ce, "readwrite", { durability: "strict" });
+		t(i.objectStore(ce)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
 	});
 	return {
-		get: (t) => le(e.transaction(se).objectStore(se).get(t)),
+		get: (t) => ue(e.transaction(ce).objectStore(ce).get(t)),
 		write: (e, n, r) => t((t) => {
 			n !== void 0 && t.put(n, e);
 			for (let e of r) t.delete(e);
@@ -321,8 +337,8 @@ function ue(e) {
 		})
 	};
 }
-function de(e) {
-	let t = fe();
+function fe(e) {
+	let t = pe();
 	return {
 		get: async (n) => await t.get(n) ?? e.get(n),
 		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
@@ -331,7 +347,7 @@ function de(e) {
 		}
 	};
 }
-function fe() {
+function pe() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -344,7 +360,7 @@ function fe() {
 	};
 }
 // src/lib/storage.ts
-function pe(e) {
+function me(e) {
 	try {
 		return e();
 	} catch {
@@ -353,41 +369,41 @@ function pe(e) {
 }
 Promise.resolve();
 // src/lib/meeting/look.ts
-var me = {
+var he = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
-}, he = "sotto.";
-function ge(e) {
-	return pe(() => localStorage.getItem(he + e)) ?? null;
+}, ge = "sotto.";
+function _e(e) {
+	return me(() => localStorage.getItem(ge + e)) ?? null;
 }
-function _e(e, t) {
-	pe(() => t === "" ? localStorage.removeItem(he + e) : localStorage.setItem(he + e, t));
+function ve(e, t) {
+	me(() => t === "" ? localStorage.removeItem(ge + e) : localStorage.setItem(ge + e, t));
 }
-var ve = /* @__PURE__ */ new Map();
-function ye(e) {
-	return ve.get(e) ?? ge(e) ?? "";
+var ye = /* @__PURE__ */ new Map();
+function be(e) {
+	return ye.get(e) ?? _e(e) ?? "";
 }
-function be(e, t) {
-	_e(e, t), (ge(e) ?? "") === t ? ve.delete(e) : ve.set(e, t);
+function xe(e, t) {
+	ve(e, t), (_e(e) ?? "") === t ? ye.delete(e) : ye.set(e, t);
 }
 // src/lib/meeting/entry.ts
-function xe(e) {
+function Se(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
 // src/lib/trace.ts
-var Se = 400, Ce = [];
-function w(e, t) {
-	Ce.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Ce.length > Se && Ce.splice(0, Ce.length - Se);
+var Ce = 400, we = [];
+function T(e, t) {
+	we.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), we.length > Ce && we.splice(0, we.length - Ce);
 }
 // src/lib/meeting/media.ts
-var we = class extends Error {
+var Te = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, Te = class {
+}, Ee = class {
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
 	ended;
@@ -406,18 +422,18 @@ var we = class extends Error {
 		return this.opened.get("camera")?.device.getSettings().facingMode === "environment";
 	}
 	async findOtherCamera() {
-		let e = (await Me()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
+		let e = (await Ne()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
 		return r && r !== e[t] ? r.deviceId : "";
 	}
 	async open(e, t = !1) {
 		let n = this.begin(e), { device: r, problem: i } = await this.acquireDevice(e, t, n);
-		e === "camera" && await Ne(r);
+		e === "camera" && await Pe(r);
 		let a = await this.applyEffects(e, r, n);
 		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), n.aborted ? "" : i;
 	}
 	async openScreen() {
 		let e = this.begin("screen"), t = await this.acquireScreen(), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new we("missing", "screen");
+		if (!n) throw new Te("missing", "screen");
 		n.contentHint ||= "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -428,7 +444,7 @@ var we = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), t && Ee(t);
+		this.opened.delete(e), t && De(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -439,7 +455,7 @@ var we = class extends Error {
 		for (let e of [...this.opened.keys()]) this.close(e);
 	}
 	acquireScreen() {
-		return ke(() => navigator.mediaDevices.getDisplayMedia({
+		return Ae(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
@@ -449,7 +465,7 @@ var we = class extends Error {
 	}
 	async applyEffects(e, t, n) {
 		let { effects: r } = this;
-		return e === "camera" && r && De() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
+		return e === "camera" && r && Oe() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
 			track: t,
 			device: t,
 			...e === "microphone" && await r?.processMicrophone(t, n)
@@ -457,11 +473,11 @@ var we = class extends Error {
 	}
 	async acquireDevice(e, t, n) {
 		let r = this.device(e);
-		t && r === ye(e) && this.close(e);
+		t && r === be(e) && this.close(e);
 		let i;
 		for (let t of /* @__PURE__ */ new Set([
-			ye(e),
-			r || ye(e),
+			be(e),
+			r || be(e),
 			""
 		])) try {
 			return {
@@ -469,17 +485,17 @@ var we = class extends Error {
 				problem: i?.problem ?? ""
 			};
 		} catch (e) {
-			if (!(e instanceof we) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
+			if (!(e instanceof Te) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
 			i?.problem !== "busy" && (i = e);
 		}
 		throw i;
 	}
 	async requestOrSwapDevice(e, t, n) {
 		try {
-			return await Oe(e, t);
+			return await ke(e, t);
 		} catch (r) {
-			if (!(r instanceof we) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
-			return this.close(e), Oe(e, t);
+			if (!(r instanceof Te) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
+			return this.close(e), ke(e, t);
 		}
 	}
 	begin(e) {
@@ -487,10 +503,10 @@ var we = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return Ee(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return De(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
-		w("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+		T("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
 			this.opened.get(e) === t && (this.close(e), this.opening.has(e) || this.ended(e));
 		};
 	}
@@ -509,17 +525,17 @@ var we = class extends Error {
 		try {
 			return await Promise.race([i, a]);
 		} catch (t) {
-			throw e.stop(), new we("blur", t);
+			throw e.stop(), new Te("blur", t);
 		}
 	}
 };
-function Ee({ track: e, device: t, stop: n }) {
+function De({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function De() {
-	return ye("blur") === "on";
+function Oe() {
+	return be("blur") === "on";
 }
-async function Oe(e, t) {
+async function ke(e, t) {
 	let n = t ? { deviceId: { exact: t } } : {}, r = e === "microphone" ? { audio: {
 		...n,
 		echoCancellation: !0,
@@ -530,23 +546,23 @@ async function Oe(e, t) {
 		width: { ideal: 1280 },
 		height: { ideal: 720 },
 		frameRate: { ideal: 30 }
-	} }, [i] = (await ke(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
-	if (!i) throw new we("missing", e);
+	} }, [i] = (await Ae(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
+	if (!i) throw new Te("missing", e);
 	return i;
 }
-async function ke(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new we("insecure", "no secure context");
+async function Ae(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new Te("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e?.name ?? "";
-		throw w("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new we("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new we("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new we("missing", e) : new we("busy", e);
+		throw T("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Te("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Te("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Te("missing", e) : new Te("busy", e);
 	}
 }
-function Ae() {
+function je() {
 	return "setSinkId" in HTMLMediaElement.prototype;
 }
-async function je() {
+async function Me() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -556,16 +572,16 @@ async function je() {
 		videoinput: e.camera,
 		audiooutput: e.speaker
 	};
-	for (let e of await Me()) t[e.kind].push({
+	for (let e of await Ne()) t[e.kind].push({
 		id: e.deviceId,
 		label: e.label
 	});
 	return e;
 }
-async function Me() {
+async function Ne() {
 	return (await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? []).filter((e) => e.deviceId);
 }
-async function Ne(e) {
+async function Pe(e) {
 	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
 	if (r !== "crop-and-scale" || n > t) return;
 	let { width: i, height: a } = e.getCapabilities();
@@ -575,10 +591,10 @@ async function Ne(e) {
 		width: { ideal: 720 },
 		height: { ideal: 1280 }
 	};
-	await e.applyConstraints(o).catch((e) => w("camera stays cropped", String(e)));
+	await e.applyConstraints(o).catch((e) => T("camera stays cropped", String(e)));
 }
 // src/lib/meeting/permissions.ts
-var Pe = {
+var Fe = {
 	publish: [
 		"microphone",
 		"camera",
@@ -590,11 +606,11 @@ var Pe = {
 	readChat: !0,
 	data: !0
 };
-function Fe(e) {
+function Ie(e) {
 	try {
 		let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
 		if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
-		let o = a ?? Pe;
+		let o = a ?? Fe;
 		return {
 			room: r,
 			name: typeof i == "string" ? i : "",
@@ -608,13 +624,13 @@ function Fe(e) {
 		return null;
 	}
 }
-function Ie({ application: e }, t) {
+function Le({ application: e }, t) {
 	if (!e) return !0;
 	let { permissions: n } = e;
 	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
 }
 // src/lib/meeting/publishing.ts
-var Le = 5e3, Re = class {
+var Re = 5e3, ze = class {
 	store;
 	media;
 	failed;
@@ -641,10 +657,10 @@ var Le = 5e3, Re = class {
 			...this.video("camera"),
 			muted: !e.camera.on
 		}];
-		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Ie(this.store.get(), e));
+		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Le(this.store.get(), e));
 	}
 	applyToken(e) {
-		let t = Fe(e);
+		let t = Ie(e);
 		(t || this.store.get().application) && this.store.dispatch({
 			type: "application",
 			claims: t
@@ -653,7 +669,7 @@ var Le = 5e3, Re = class {
 			"microphone",
 			"camera",
 			"screen"
-		]) Ie(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
+		]) Le(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
 	}
 	attach(e, t, n) {
 		this.session = e, this.ids.clear(), this.told.clear();
@@ -689,15 +705,15 @@ var Le = 5e3, Re = class {
 		});
 	}
 	set(e, t) {
-		return t && !Ie(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
+		return t && !Le(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
 			on: t,
 			problem: ""
 		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), this.settle(e));
 	}
 	async selectDevice(e, t) {
-		let n = ye(e);
-		be(e, t), await this.reopen(e, { revert: () => {
-			ye(e) === t && be(e, n);
+		let n = be(e);
+		xe(e, t), await this.reopen(e, { revert: () => {
+			be(e) === t && xe(e, n);
 		} });
 	}
 	reopen(e, t) {
@@ -711,7 +727,7 @@ var Le = 5e3, Re = class {
 			this.ids.delete(e), t && this.session?.unpublish([t]).catch(() => void 0);
 			return;
 		}
-		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > Le;
+		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > Re;
 		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
 	}
 	stopUnencryptable(e) {
@@ -749,13 +765,13 @@ var Le = 5e3, Re = class {
 	async startScreen() {
 		if (!this.media.track("screen") && !await this.open("screen") || !this.session || this.ids.has("screen")) return;
 		let e = [this.video("screen")];
-		this.media.track("screen-audio") && Ie(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
+		this.media.track("screen-audio") && Le(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
 	}
 	async stopScreen() {
 		this.media.close("screen"), this.media.close("screen-audio");
 		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
 		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => w("unpublish", a(e).code));
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => T("unpublish", a(e).code));
 	}
 	async tell(e, t) {
 		let n = this.session;
@@ -796,7 +812,7 @@ var Le = 5e3, Re = class {
 			}
 			return this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof we ? t.problem : "busy";
+			let n = t instanceof Te ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -819,24 +835,24 @@ var Le = 5e3, Re = class {
 		});
 	}
 	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => w(e, String(t)));
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => T(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, ze = /* @__PURE__ */ new WeakMap(), Be = {
+}, Be = /* @__PURE__ */ new WeakMap(), Ve = {
 	width: 1280,
 	height: 720
-}, Ve = [
+}, He = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function He(e) {
+function Ue(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Ue(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Be, o = Math.min(t, Ve.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function We(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Ve, o = Math.min(t, He.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = He(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = Ue(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -846,54 +862,54 @@ function Ue(e, t, n, r = t) {
 	});
 }
 // src/lib/meeting/roomsystems.ts
-var We = [{
+var Ge = [{
 	width: 1920,
 	height: 1080
 }, {
 	width: 1280,
 	height: 720
-}], Ge = 3e5, Ke = .75, qe = 1e4;
-function Je(e, t) {
+}], Ke = 3e5, qe = .75, Je = 1e4;
+function Ye(e, t) {
 	let n = e.flatMap(({ video: e }) => Array.isArray(e?.codecs) ? [{
 		maxPixels: 0,
 		maxBitrate: 0,
 		...e,
 		codecs: e.codecs
-	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= Ge && We.some((t) => t.width * t.height <= e.maxPixels)), c = We.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
+	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= Ke && Ge.some((t) => t.width * t.height <= e.maxPixels)), c = Ge.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
 	return !c || s.length === 0 || o.length === 0 ? { codecs: o } : {
 		codecs: o,
 		screen: {
 			...c,
-			bitrate: Math.round(Ke * Math.min(...s.map((e) => e.maxBitrate)))
+			bitrate: Math.round(qe * Math.min(...s.map((e) => e.maxBitrate)))
 		}
 	};
 }
-function Ye() {
+function Xe() {
 	return RTCRtpSender.getCapabilities("video")?.codecs.map(({ mimeType: e }) => e.toLowerCase().replace("video/", "")) ?? [];
 }
-async function Xe(e, t) {
-	ze.set(e, t?.bitrate ?? Infinity);
+async function Ze(e, t) {
+	Be.set(e, t?.bitrate ?? Infinity);
 	let n = {
 		...e.getConstraints(),
 		width: t ? { max: t.width } : {},
 		height: t ? { max: t.height } : {}
 	};
-	await e.applyConstraints(n).catch((e) => w("screen limit refused", String(e)));
+	await e.applyConstraints(n).catch((e) => T("screen limit refused", String(e)));
 }
-function Ze(e, t) {
+function Qe(e, t) {
 	let n, r = "", i, a = ({ codecs: e, screen: n }) => {
 		let r = t.trackFor("screen");
-		r && Xe(r, n), t.restrictCodec(e);
+		r && Ze(r, n), t.restrictCodec(e);
 	}, o = (e) => {
 		if (e.people === n) return;
 		n = e.people;
-		let o = n.some((e) => e.video?.codecs) && Je(n, Ye()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
-		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), qe));
+		let o = n.some((e) => e.video?.codecs) && Ye(n, Xe()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
+		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), Je));
 	};
 	e.subscribe(o), o(e.get());
 }
 // src/lib/e2ee/connectors.ts
-var Qe = 3e4, $e = 12e4, et = class {
+var $e = 3e4, et = 12e4, tt = class {
 	self;
 	kind;
 	requestedUntil = -Infinity;
@@ -904,22 +920,22 @@ var Qe = 3e4, $e = 12e4, et = class {
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = Qe) {
+	grant(e, t = $e) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
 	}
 	noteLeft(e, t = !1) {
-		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), $e));
+		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), et));
 	}
 	admit(e, t) {
 		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
 	}
-}, tt = {
+}, nt = {
 	admit: 6e4,
 	dial: 18e4
-}, nt = class {
+}, rt = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	resumableUntil = /* @__PURE__ */ new Map();
@@ -928,7 +944,7 @@ var Qe = 3e4, $e = 12e4, et = class {
 	}
 	grant(e, t, n, r = "telephone") {
 		if (this.consents.has(e)) return;
-		let i = new et(this.self, r);
+		let i = new tt(this.self, r);
 		i.grant(t, n), this.consents.set(e, i);
 	}
 	cancel(e) {
@@ -938,7 +954,7 @@ var Qe = 3e4, $e = 12e4, et = class {
 		for (let t of this.consents.values()) t.noteLeft(e);
 	}
 	noteEpoch(e, t) {
-		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + tt.admit));
+		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + nt.admit));
 		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, Infinity);
 	}
 	admit(e, t) {
@@ -947,21 +963,21 @@ var Qe = 3e4, $e = 12e4, et = class {
 	}
 };
 // src/lib/meeting/admissions.ts
-function rt(e, t) {
-	return e.type === "dial" ? [[[e.call, "telephone"]], tt.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], tt.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), tt.admit];
+function it(e, t) {
+	return e.type === "dial" ? [[[e.call, "telephone"]], nt.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], nt.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), nt.admit];
 }
 // src/lib/meeting/archive.ts
-var it = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), at = m("sotto1"), ot = {
+var at = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), ot = g("sotto1"), st = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, st = 4096, ct = 64, lt = 320, ut = ["viewers"];
-function dt({ room: e, pin: t, epochOffset: n }) {
-	return h(at, g(ot[t], 1), g(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), m(e));
+}, ct = 4096, lt = 64, ut = 320, dt = ["viewers"];
+function ft({ room: e, pin: t, epochOffset: n }) {
+	return _(ot, v(st[t], 1), v(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), g(e));
 }
-function ft(e) {
-	let t = new C(e), n = t.take(at.length), r = t.integer(1), i = Object.keys(ot).find((e) => ot[e] === r);
-	if (!v(n, at) || i === void 0) throw Error("e2ee: unknown kind of group");
+function pt(e) {
+	let t = new w(e), n = t.take(ot.length), r = t.integer(1), i = Object.keys(st).find((e) => st[e] === r);
+	if (!b(n, ot) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -969,45 +985,45 @@ function ft(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function pt(e) {
+function mt(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function mt(e) {
+function ht(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var ht = (e) => [...mt(e).replace(/[\n\t]/g, " ")].slice(0, ct).join("");
-function gt({ participant: e, name: t }, n = null) {
-	let r = m(JSON.stringify({
+var gt = (e) => [...ht(e).replace(/[\n\t]/g, " ")].slice(0, lt).join("");
+function _t({ participant: e, name: t }, n = null) {
+	let r = g(JSON.stringify({
 		participant: e,
 		name: t,
-		features: ut,
+		features: dt,
 		...n && { identity: n }
 	}));
-	return n && r.length > st ? gt({
+	return n && r.length > ct ? _t({
 		participant: e,
 		name: t
 	}) : r;
 }
-function _t(e) {
-	if (e.length > st) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = pt(e);
+function vt(e) {
+	if (e.length > ct) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = mt(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: ht(n)
+		name: gt(n)
 	};
 }
-function vt({ credential: e }, t) {
-	let { features: n } = pt(e);
+function yt({ credential: e }, t) {
+	let { features: n } = mt(e);
 	return Array.isArray(n) && n.includes(t);
 }
-function yt({ credential: e, signatureKey: t }) {
-	let n = _t(e), { connector: r, admittedBy: i, admission: a, destination: o } = pt(e);
+function bt({ credential: e, signatureKey: t }) {
+	let n = vt(e), { connector: r, admittedBy: i, admission: a, destination: o } = mt(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: mt(o).slice(0, lt) };
+	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: ht(o).slice(0, ut) };
 	return {
 		...n,
 		connector: {
@@ -1019,22 +1035,22 @@ function yt({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function bt(e) {
-	let t = new C(e);
+function xt(e) {
+	let t = new w(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // src/lib/e2ee/plainsession.ts
-var xt = [
+var St = [
 	"microphone",
 	"camera",
 	"screen",
 	"screen-audio"
 ];
-function St(e) {
+function Ct(e) {
 	let t = { ...e };
 	return delete t.sealed, t;
 }
-var Ct = class {
+var wt = class {
 	cipher = {
 		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new i("e2ee_consent")),
 		openObject: async () => null,
@@ -1053,7 +1069,7 @@ var Ct = class {
 		this.consent.onChange(() => {
 			if (n !== this.maySend) {
 				n = this.maySend;
-				for (let e of xt) t(e).catch((t) => w(e, String(t)));
+				for (let e of St) t(e).catch((t) => T(e, String(t)));
 			}
 		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
 	}
@@ -1068,22 +1084,22 @@ var Ct = class {
 		let n = await this.send(e, t);
 		return e === "history" ? {
 			...n,
-			lines: n.lines.map(St)
+			lines: n.lines.map(Ct)
 		} : n;
 	}
 	receive(e, t) {
-		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? St(e) : e);
+		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Ct(e) : e);
 	}
-}, wt = {
+}, Tt = {
 	pending: [],
 	declined: !1,
 	confirming: "",
 	adding: null
-}, Tt = 3e4, Et = {
+}, Et = 3e4, Dt = {
 	topic: "plaintext",
 	id: "",
 	name: ""
-}, Dt = ({ topic: e, id: t }) => `${e} ${t}`, Ot = class {
+}, Ot = ({ topic: e, id: t }) => `${e} ${t}`, kt = class {
 	store;
 	asksUser;
 	reasons = [];
@@ -1100,7 +1116,7 @@ var Ct = class {
 		return this.listPending().length > 0;
 	}
 	get allowsPlaintext() {
-		return this.agreed.has(Dt(Et)) && !this.holds;
+		return this.agreed.has(Ot(Dt)) && !this.holds;
 	}
 	onChange(e) {
 		this.listener = e;
@@ -1109,9 +1125,9 @@ var Ct = class {
 		this.replaceReasons(e, t), this.publish();
 	}
 	requirePlaintext(e) {
-		this.replaceReasons("plaintext", e ? [Et] : []);
+		this.replaceReasons("plaintext", e ? [Dt] : []);
 		let t = e?.filter((e) => performance.now() < (this.expected.get(e) ?? 0)) ?? [];
-		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Dt(Et));
+		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Ot(Dt));
 		for (let e of t) this.expected.delete(e);
 		this.agreedAtJoin = !1, this.publish();
 	}
@@ -1119,12 +1135,12 @@ var Ct = class {
 		this.agreedAtJoin = e;
 	}
 	agree(e) {
-		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Dt));
-		for (let t of e.map(Dt)) n.has(t) && this.agreed.add(t);
+		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Ot));
+		for (let t of e.map(Ot)) n.has(t) && this.agreed.add(t);
 		t && this.hasAgreed(t) && this.endAsking(), this.publish();
 	}
 	hasAgreed(e) {
-		return !this.asksUser || this.agreed.has(Dt(e));
+		return !this.asksUser || this.agreed.has(Ot(e));
 	}
 	askToAdd(e, t) {
 		this.onDecline = t, this.store.get().consent.adding || this.store.dispatch({
@@ -1147,14 +1163,14 @@ var Ct = class {
 			set: { declined: e && this.holds }
 		});
 	}
-	expectFallback(e, t = Tt) {
+	expectFallback(e, t = Et) {
 		this.expected.set(e, performance.now() + t);
 	}
 	cancelFallback(e) {
 		this.expected.delete(e);
 	}
-	async confirmFallback(e, t = Tt, n = "") {
-		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Dt(Et)) ? !0 : (this.store.dispatch({
+	async confirmFallback(e, t = Et, n = "") {
+		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Ot(Dt)) ? !0 : (this.store.dispatch({
 			type: "consent",
 			set: {
 				confirming: e,
@@ -1162,7 +1178,7 @@ var Ct = class {
 			}
 		}), await new Promise((e) => {
 			this.answer = e;
-		}) ? (this.agree([Et]), this.expectFallback(e, t), !0) : !1);
+		}) ? (this.agree([Dt]), this.expectFallback(e, t), !0) : !1);
 	}
 	answerConfirmation(e) {
 		this.answer && (this.answer(e), this.answer = null, this.store.dispatch({
@@ -1179,14 +1195,14 @@ var Ct = class {
 			id: t,
 			name: n
 		}))];
-		let n = new Set(this.reasons.map(Dt));
-		if (n.has(Dt(Et)) || this.agreed.delete(Dt(Et)), !this.asksUser) for (let e of n) this.agreed.add(e);
+		let n = new Set(this.reasons.map(Ot));
+		if (n.has(Ot(Dt)) || this.agreed.delete(Ot(Dt)), !this.asksUser) for (let e of n) this.agreed.add(e);
 	}
 	listPending() {
-		return this.reasons.filter((e) => !this.agreed.has(Dt(e)));
+		return this.reasons.filter((e) => !this.agreed.has(Ot(e)));
 	}
 	publish() {
-		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Dt)), n = this.listPending(), r = n.some((e) => !t.has(Dt(e)));
+		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Ot)), n = this.listPending(), r = n.some((e) => !t.has(Ot(e)));
 		(r || n.length !== t.size) && this.store.dispatch({
 			type: "consent",
 			set: {
@@ -1195,31 +1211,31 @@ var Ct = class {
 			}
 		}), this.listener();
 	}
-}, kt = ({ state: e }) => e === "dialing" || e === "ringing";
-function At(e, t, n) {
-	return [...e.filter((e) => kt(e) || e.number !== n), {
+}, At = ({ state: e }) => e === "dialing" || e === "ringing";
+function jt(e, t, n) {
+	return [...e.filter((e) => At(e) || e.number !== n), {
 		call: t,
 		number: n,
 		state: "dialing"
 	}];
 }
-function jt(e, { call: t, state: n, cause: r = "" }) {
-	return e.flatMap((e) => e.call !== t || !kt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+function Mt(e, { call: t, state: n, cause: r = "" }) {
+	return e.flatMap((e) => e.call !== t || !At(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
 		...e,
 		state: n,
 		cause: r
 	}]);
 }
 // src/lib/e2ee/status.ts
-var Mt = [
+var Nt = [
 	"",
 	"required",
 	"zero-trust"
-], Nt = (e, t) => Mt.indexOf(e) < Mt.indexOf(t), Pt = (e, t) => Nt(e, t) ? t : e;
-function Ft({ policy: e, zeroTrust: t }) {
+], Pt = (e, t) => Nt.indexOf(e) < Nt.indexOf(t), Ft = (e, t) => Pt(e, t) ? t : e;
+function It({ policy: e, zeroTrust: t }) {
 	return e === "required" ? t ? "zero-trust" : "required" : "";
 }
-var It = {
+var Lt = {
 	mode: "starting",
 	policy: "preferred",
 	pin: "",
@@ -1233,21 +1249,21 @@ var It = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, Lt = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", Rt = [
+}, Rt = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", zt = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions",
 	"viewers"
-], zt = (e) => Rt.find((t) => t === e) ?? "unknown", Bt = ({ connector: e }) => e ? zt(e.kind) : null, Vt = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
-function Ht(e, t) {
+], Bt = (e) => zt.find((t) => t === e) ?? "unknown", Vt = ({ connector: e }) => e ? Bt(e.kind) : null, Ht = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
+function Ut(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function Ut(e, t) {
+function Wt(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
-		pin: Pt(e.pin, t.set.pin ?? "")
+		pin: Ft(e.pin, t.set.pin ?? "")
 	};
 	if ("log" in t) return {
 		...e,
@@ -1263,7 +1279,7 @@ function Ut(e, t) {
 		}
 	};
 }
-function Wt(e) {
+function Gt(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -1274,65 +1290,65 @@ function Wt(e) {
 	} };
 }
 // src/lib/meeting/rows.ts
-function Gt(e) {
+function Kt(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var Kt = (e) => Array.isArray(e) ? e.filter(Gt) : [], qt = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), Jt = (...e) => e.map(ht).find((e) => qt(e) !== "")?.trim() ?? "";
-function Yt(e, t, n) {
+var qt = (e) => Array.isArray(e) ? e.filter(Kt) : [], Jt = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), Yt = (...e) => e.map(gt).find((e) => Jt(e) !== "")?.trim() ?? "";
+function Xt(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: Jt(Ht(n ? e : void 0, t?.name ?? ""), i),
-		kind: a ? zt(a.kind) : "person",
+		name: Yt(Ut(n ? e : void 0, t?.name ?? ""), i),
+		kind: a ? Bt(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function Xt(e) {
+function Zt(e) {
 	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
 	return {
 		id: e.id,
-		name: Jt(e.name),
-		kind: t ? zt(t) : "person",
+		name: Yt(e.name),
+		kind: t ? Bt(t) : "person",
 		presence: "here",
 		entry: e
 	};
 }
-var Zt = /* @__PURE__ */ new WeakMap();
-function Qt({ people: e, encryption: t }) {
-	let { keyHolders: n } = t, r = Vt(t), i = Zt.get(e);
+var Qt = /* @__PURE__ */ new WeakMap();
+function $t({ people: e, encryption: t }) {
+	let { keyHolders: n } = t, r = Ht(t), i = Qt.get(e);
 	if (i?.keyHolders === n && i.hasBadges === r) return i.rows;
-	let a = new Map(e.map((e) => [e.id, Xt(e)]));
-	for (let e of n) a.set(e.participant, Yt(e, a.get(e.participant)?.entry, r));
+	let a = new Map(e.map((e) => [e.id, Zt(e)]));
+	for (let e of n) a.set(e.participant, Xt(e, a.get(e.participant)?.entry, r));
 	let o = [...a.values()];
-	return Zt.set(e, {
+	return Qt.set(e, {
 		keyHolders: n,
 		hasBadges: r,
 		rows: o
 	}), o;
 }
-var $t = ({ kind: e }) => e === "person" || e === "telephone", en = 4, tn = {
+var en = ({ kind: e }) => e === "person" || e === "telephone", tn = 4, nn = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, nn = {
+}, rn = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, rn = {
+}, an = {
 	active: !1,
 	since: 0,
 	by: ""
-}, an = {
+}, on = {
 	lobby: !1,
 	locked: !1
-}, on = {
+}, sn = {
 	rooms: [],
 	endsAt: 0
 };
-function sn(e, t, n = me) {
+function cn(e, t, n = he) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -1362,29 +1378,29 @@ function sn(e, t, n = me) {
 		slots: [],
 		speaker: "",
 		spoke: "",
-		encryption: It,
-		consent: wt,
+		encryption: Lt,
+		consent: Tt,
 		application: null,
-		recording: rn,
-		...nn,
+		recording: an,
+		...rn,
 		canRecord: !1,
 		recordingBusy: !1,
-		door: an,
+		door: on,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: tn,
-			camera: tn,
-			screen: tn
+			microphone: nn,
+			camera: nn,
+			screen: nn
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: on,
+		breakouts: sn,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -1407,15 +1423,15 @@ function sn(e, t, n = me) {
 		language: t
 	};
 }
-function cn(e, t) {
+function ln(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...sn(e.name, e.language, e.look),
+			...cn(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...sn(e.name, e.language, e.look),
+			...cn(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -1423,10 +1439,10 @@ function cn(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: tn
+				screen: nn
 			},
 			encryption: {
-				...It,
+				...Lt,
 				pin: t.pin ?? ""
 			}
 		};
@@ -1445,20 +1461,20 @@ function cn(e, t) {
 		};
 		case "dialing": return {
 			...e,
-			calls: At(e.calls, t.call, t.number)
+			calls: jt(e.calls, t.call, t.number)
 		};
 		case "callDismissed": return {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...sn(e.name, e.language, e.look),
+			...cn(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...sn(e.name, e.language),
+			...cn(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -1497,7 +1513,7 @@ function cn(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...sn(e.name, e.language, e.look),
+			...cn(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -1506,11 +1522,11 @@ function cn(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: tn
+				screen: nn
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
-				...It,
+				...Lt,
 				pin: e.encryption.pin
 			}
 		};
@@ -1528,12 +1544,12 @@ function cn(e, t) {
 				}
 			}
 		};
-		case "joined": return fn(e, t.reply);
-		case "event": return pn(e, t.event);
+		case "joined": return pn(e, t.reply);
+		case "event": return mn(e, t.event);
 		case "encryption": {
-			let n = Ut(e.encryption, t.update);
+			let n = Wt(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...dn(e),
+				...fn(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -1604,7 +1620,7 @@ function cn(e, t) {
 				...t.set
 			}
 		};
-		case "panel": return t.panel === "chat" && !Ie(e, "readChat") ? e : t.panel === "chat" ? {
+		case "panel": return t.panel === "chat" && !Le(e, "readChat") ? e : t.panel === "chat" ? {
 			...e,
 			panel: t.panel,
 			confirming: "",
@@ -1618,7 +1634,7 @@ function cn(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: hn(e.chat, t.lines)
+			chat: gn(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -1652,7 +1668,7 @@ function cn(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: ln(e.notices, t.notice)
+			notices: un(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -1664,20 +1680,20 @@ function cn(e, t) {
 		};
 	}
 }
-function ln(e, t) {
+function un(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < en ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < tn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var un = (e) => Array.isArray(e?.rooms) ? e : on;
-function dn(e) {
+var dn = (e) => Array.isArray(e?.rooms) ? e : sn;
+function fn(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function fn(e, t) {
+function pn(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -1702,29 +1718,29 @@ function fn(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: Kt(t.roster),
+		people: qt(t.roster),
 		slots: [],
 		droppedSlots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? rn,
-		...nn,
+		recording: t.recording ?? an,
+		...rn,
 		canRecord: t.canRecord ?? !1,
 		hasWhiteboard: !!t.limits?.whiteboardBytes,
 		recordingBusy: !1,
-		door: t.door ?? an,
+		door: t.door ?? on,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: un(t.breakouts),
+		breakouts: dn(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
 		encryption: {
-			...It,
+			...Lt,
 			pin: e.encryption.pin,
 			log: e.encryption.log,
 			alarms: e.encryption.alarms,
@@ -1732,18 +1748,18 @@ function fn(e, t) {
 		}
 	};
 }
-function pn(e, t) {
+function mn(e, t) {
 	switch (t.type) {
-		case "joined": return Gt(t.participant) ? _n({
+		case "joined": return Kt(t.participant) ? vn({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return Gt(t.participant) ? {
+		case "updated": return Kt(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			..._n(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...vn(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -1754,20 +1770,20 @@ function pn(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? vn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? yn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...vn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...yn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return vn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return yn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return vn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return yn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -1809,7 +1825,7 @@ function pn(e, t) {
 		};
 		case "call": return {
 			...e,
-			calls: jt(e.calls, t)
+			calls: Mt(e.calls, t)
 		};
 		case "knocked": return {
 			...e,
@@ -1821,7 +1837,7 @@ function pn(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = hn(e.chat, [r]);
+			let { type: n, ...r } = t, i = gn(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -1844,7 +1860,7 @@ function pn(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? mn(e) : e,
+				...e.editing === t.id ? hn(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -1862,12 +1878,12 @@ function pn(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: un(t.breakouts)
+			breakouts: dn(t.breakouts)
 		};
 		case "moved": return {
-			...mn(e),
+			...hn(e),
 			breakout: t.room,
-			people: Kt(t.roster),
+			people: qt(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -1896,7 +1912,7 @@ function pn(e, t) {
 		default: return e;
 	}
 }
-function mn(e) {
+function hn(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
@@ -1904,12 +1920,12 @@ function mn(e) {
 		draftStatus: ""
 	} : e;
 }
-function hn(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => gn(e.id) - gn(t.id)).slice(-500);
+function gn(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => _n(e.id) - _n(t.id)).slice(-500);
 }
-var gn = (e) => Number(e.slice(1));
-function _n(e, t, n) {
-	if (!t || !yn(t)) return e;
+var _n = (e) => Number(e.slice(1));
+function vn(e, t, n) {
+	if (!t || !bn(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -1921,7 +1937,7 @@ function _n(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function vn(e, t, n) {
+function yn(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -1930,20 +1946,20 @@ function vn(e, t, n) {
 		} : e)
 	};
 }
-var yn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
-function bn(e) {
-	return e.people.filter(yn);
-}
+var bn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
 function xn(e) {
-	return Ie(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
+	return e.people.filter(bn);
 }
-function Sn(e, ...t) {
+function Sn(e) {
+	return Le(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
+}
+function Cn(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function Cn(e) {
+function wn(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of Qt(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of $t(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -1957,7 +1973,7 @@ function Cn(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !$t(i) && { connector: i.kind },
+			...i.kind !== "person" && !en(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -1971,7 +1987,7 @@ function Cn(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : Sn(e, l)
+			quality: d ? "good" : Cn(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on : u?.muted ?? !0, h = {
 			...f,
@@ -1984,29 +2000,29 @@ function Cn(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : Sn(e, u, c)
+			quality: d ? "good" : Cn(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/lib/e2ee/alarms.ts
-var wn = 3e4, Tn = class {
+var Tn = 3e4, En = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.request = e;
 	}
 	report(e, t) {
-		t - (this.reportedAt.get(e) ?? -Infinity) < wn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
+		t - (this.reportedAt.get(e) ?? -Infinity) < Tn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
 	}
-}, En = class extends Error {
+}, Dn = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, Dn = class extends En {}, On = class extends En {}, kn = class extends En {}, An = class extends En {}, jn = class extends En {}, Mn = class extends En {}, Nn = class extends En {}, Pn = class extends En {}, Fn = class extends En {}, In = class extends En {}, Ln = class extends En {}, Rn = zn(globalThis, {});
-function zn(e, t) {
+}, On = class extends Dn {}, kn = class extends Dn {}, An = class extends Dn {}, jn = class extends Dn {}, Mn = class extends Dn {}, Nn = class extends Dn {}, Pn = class extends Dn {}, Fn = class extends Dn {}, In = class extends Dn {}, Ln = class extends Dn {}, Rn = class extends Dn {}, zn = Bn(globalThis, {});
+function Bn(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -2034,16 +2050,16 @@ function zn(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function Bn() {
-	if (Rn !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function Vn() {
+	if (zn !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
 		return e.subtle;
 	} catch (e) {
-		throw new Ln(e);
+		throw new Rn(e);
 	}
 }
-var Vn = class {
+var Hn = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2053,14 +2069,14 @@ var Vn = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await Bn());
+		this._api === void 0 && (this._api = await Vn());
 	}
-}, Hn = {
+}, Un = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, Un = {
+}, Wn = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -2073,45 +2089,45 @@ var Vn = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, Wn = {
+}, Gn = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, T = /* @__PURE__ */ new Uint8Array(), Gn = /* @__PURE__ */ new Uint8Array([
+}, E = /* @__PURE__ */ new Uint8Array(), Kn = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), Kn = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function qn(e, t) {
+]), qn = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function Jn(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function Jn(...e) {
+function Yn(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function Yn(e) {
+function Xn(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-function Xn(e, t) {
+function Zn(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var Zn = /* @__PURE__ */ new Uint8Array([
+var Qn = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -2120,13 +2136,13 @@ var Zn = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function Qn(e) {
-	return new Uint8Array(E(e));
+function $n(e) {
+	return new Uint8Array(D(e));
 }
-function E(e) {
+function D(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var $n = class extends Vn {
+var er = class extends Hn {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2142,7 +2158,7 @@ var $n = class extends Vn {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: T
+			value: E
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -2163,14 +2179,14 @@ var $n = class extends Vn {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), Jn(Zn, this._suiteId, e, t);
+		return this._checkInit(), Yn(Qn, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), Jn(new Uint8Array([n >> 8, n]), Zn, this._suiteId, e, t);
+		return this._checkInit(), Yn(new Uint8Array([n >> 8, n]), Qn, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : E(e), r = E(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : D(e), r = D(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -2180,7 +2196,7 @@ var $n = class extends Vn {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = E(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = T, s = Qn(t);
+		let r = D(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = E, s = $n(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -2191,12 +2207,12 @@ var $n = class extends Vn {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = E(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = D(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: E(e),
-			info: E(n)
+			salt: D(e),
+			info: D(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -2206,9 +2222,9 @@ var $n = class extends Vn {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === T) throw Error("Not initialized. Call init()");
+		if (this._suiteId === E) throw Error("Not initialized. Call init()");
 	}
-}, er = class extends $n {
+}, tr = class extends er {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2231,7 +2247,7 @@ var $n = class extends Vn {
 			}
 		});
 	}
-}, tr = /* @__PURE__ */ new Uint8Array([
+}, nr = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -2239,7 +2255,7 @@ var $n = class extends Vn {
 	112,
 	114,
 	107
-]), nr = /* @__PURE__ */ new Uint8Array([
+]), rr = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -2253,7 +2269,7 @@ var $n = class extends Vn {
 	114,
 	101,
 	116
-]), rr = class {
+]), ir = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2291,20 +2307,20 @@ var $n = class extends Vn {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(Gn);
-		r.set(qn(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(Kn);
+		r.set(Jn(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(E(e));
+		return await this._prim.deserializePublicKey(D(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(E(e));
+		return await this._prim.deserializePrivateKey(D(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -2313,58 +2329,58 @@ var $n = class extends Vn {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = E(e);
-		if (t.byteLength > 8192) throw new Dn("Too long ikm");
+		let t = D(e);
+		if (t.byteLength > 8192) throw new On("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : Kn(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = T, a = T, o = T;
+		t = e.ekm === void 0 ? await this.generateKeyPair() : qn(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = E, a = E, o = E;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = T;
+			let s = E;
 			if (e.senderKey !== void 0) {
-				let t = Kn(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Jn(a, o), a.fill(0), o.fill(0);
-				let n = Kn(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = qn(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Yn(a, o), a.fill(0), o.fill(0);
+				let n = qn(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = Jn(new Uint8Array(n), new Uint8Array(r), s);
+			let c = Yn(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new An(e);
+			throw new jn(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = E(e.enc), n = await this._prim.deserializePublicKey(t), r = Kn(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = Kn(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = T, s = T, c = T;
+		let t = D(e.enc), n = await this._prim.deserializePublicKey(t), r = qn(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = qn(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = E, s = E, c = E;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = T;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Jn(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = Jn(new Uint8Array(t), new Uint8Array(a), i);
+			let i = E;
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Yn(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = Yn(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new jn(e);
+			throw new Mn(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(tr, e);
+		let n = this._kdf.buildLabeledIkm(nr, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(nr, t, this.secretSize);
-			return await this._kdf.extractAndExpand(T, n, e, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(rr, t, this.secretSize);
+			return await this._kdf.extractAndExpand(E, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, ir = ["deriveBits"], ar = /* @__PURE__ */ new Uint8Array([
+}, ar = ["deriveBits"], or = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -2372,7 +2388,7 @@ var $n = class extends Vn {
 	112,
 	114,
 	107
-]), or = /* @__PURE__ */ new Uint8Array([115, 107]), sr = /* @__PURE__ */ new Uint8Array([
+]), sr = /* @__PURE__ */ new Uint8Array([115, 107]), cr = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -2382,7 +2398,7 @@ var $n = class extends Vn {
 	97,
 	116,
 	101
-]), cr = {
+]), lr = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -2424,7 +2440,7 @@ var $n = class extends Vn {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, lr = {
+}, ur = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -2463,7 +2479,7 @@ var $n = class extends Vn {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, ur = {
+}, dr = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -2503,22 +2519,22 @@ var $n = class extends Vn {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function dr(e, t) {
+function fr(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function fr(e, t) {
+function pr(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function pr(e) {
+function mr(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var mr = class extends Vn {
+var hr = class extends Hn {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2555,15 +2571,15 @@ var mr = class extends Vn {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new On(e);
+			throw new kn(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(E(e), !0);
+			return await this._importRawKey(D(e), !0);
 		} catch (e) {
-			throw new kn(e);
+			throw new An(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2571,17 +2587,17 @@ var mr = class extends Vn {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return Yn(t.d).buffer;
+			return Xn(t.d).buffer;
 		} catch (e) {
-			throw new On(e);
+			throw new kn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(E(e), !1);
+			return await this._importRawKey(D(e), !1);
 		} catch (e) {
-			throw new kn(e);
+			throw new An(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2591,32 +2607,32 @@ var mr = class extends Vn {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new kn(e);
+			throw new An(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, ir);
+			return await this._api.generateKey(this._alg, !0, ar);
 		} catch (e) {
-			throw new Ln(e);
+			throw new Rn(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = E(e), n = await this._hkdf.labeledExtract(T, ar, new Uint8Array(t)), r = dr(this._curve.n, this._nSk), i;
+			let t = D(e), n = await this._hkdf.labeledExtract(E, or, new Uint8Array(t)), r = fr(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, sr, qn(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !pr(t) && fr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, cr, Jn(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !mr(t) && pr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new In(e);
+			throw new Ln(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2627,11 +2643,11 @@ var mr = class extends Vn {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, ir));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, ar));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new kn(e);
+			throw new An(e);
 		}
 	}
 	async dh(e, t) {
@@ -2641,7 +2657,7 @@ var mr = class extends Vn {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new On(e);
+			throw new kn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2656,32 +2672,32 @@ var mr = class extends Vn {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, ir);
+		return await this._api.importKey("jwk", e, this._alg, !0, ar);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, ir);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, ar);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function hr(e) {
+function gr(e) {
 	switch (e) {
-		case Un.DhkemP256HkdfSha256: return cr;
-		case Un.DhkemP384HkdfSha384: return lr;
-		case Un.DhkemP521HkdfSha512: return ur;
-		default: throw new Ln(`Unsupported KEM ID for Ec: ${e}`);
+		case Wn.DhkemP256HkdfSha256: return lr;
+		case Wn.DhkemP384HkdfSha384: return ur;
+		case Wn.DhkemP521HkdfSha512: return dr;
+		default: throw new Rn(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var gr = class extends mr {
+var _r = class extends hr {
 	constructor(e, t) {
-		super(hr(e), t);
+		super(gr(e), t);
 	}
-}, _r = ["encrypt", "decrypt"], vr = class extends Vn {
+}, vr = ["encrypt", "decrypt"], yr = class extends Hn {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -2693,25 +2709,25 @@ var gr = class extends mr {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = E(e);
+		}), this._rawKey = D(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: E(e),
-			additionalData: E(n)
+			iv: D(e),
+			additionalData: D(n)
 		};
-		return await this._api.encrypt(r, this._key, E(t));
+		return await this._api.encrypt(r, this._key, D(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: E(e),
-			additionalData: E(n)
+			iv: D(e),
+			additionalData: D(n)
 		};
-		return await this._api.decrypt(r, this._key, E(t));
+		return await this._api.decrypt(r, this._key, D(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -2720,15 +2736,15 @@ var gr = class extends mr {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, _r);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, vr);
 	}
-}, yr = class {
+}, br = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Wn.Aes128Gcm
+			value: Gn.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2747,15 +2763,15 @@ var gr = class extends mr {
 		});
 	}
 	createEncryptionContext(e) {
-		return new vr(e);
+		return new yr(e);
 	}
-}, br = class extends yr {
+}, xr = class extends br {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Wn.Aes256Gcm
+			value: Gn.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2773,13 +2789,13 @@ var gr = class extends mr {
 			value: 16
 		});
 	}
-}, xr = class {
+}, Sr = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Wn.ExportOnly
+			value: Gn.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2798,21 +2814,21 @@ var gr = class extends mr {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new Ln("Export only");
+		throw new Rn("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Sr() {
+function Cr() {
 	return new Promise((e, t) => {
-		t(new Ln("Not supported"));
+		t(new Rn("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var Cr = new Uint8Array([
+var wr = new Uint8Array([
 	115,
 	101,
 	99
-]), wr = class {
+]), Tr = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2832,21 +2848,21 @@ var Cr = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await Sr();
+		return await Cr();
 	}
 	async open(e, t) {
-		return await Sr();
+		return await Cr();
 	}
 	async export(e, t) {
-		let n = E(e);
-		if (n.byteLength > 8192) throw new Dn("Too long exporter context");
+		let n = D(e);
+		if (n.byteLength > 8192) throw new On("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, Cr, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, wr, new Uint8Array(n), t);
 		} catch (e) {
-			throw new Mn(e);
+			throw new Nn(e);
 		}
 	}
-}, Tr = class extends wr {}, Er = class extends wr {
+}, Er = class extends Tr {}, Dr = class extends Tr {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -2855,7 +2871,7 @@ var Cr = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, Dr = class extends wr {
+}, Or = class extends Tr {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -2892,53 +2908,86 @@ var Cr = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = qn(e.seq, e.baseNonce.byteLength);
-		return Xn(e.baseNonce, t).buffer;
+		let t = Jn(e.seq, e.baseNonce.byteLength);
+		return Zn(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new Fn("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new In("Message limit reached");
 		e.seq += 1;
 	}
-}, Or = function(e, t, n, r) {
+}, kr = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, kr = function(e, t, n, r, i) {
+}, Ar = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Ar, jr = class {
+}, jr, Mr = class {
 	constructor() {
-		Ar.set(this, Promise.resolve());
+		jr.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = Or(this, Ar, "f");
-		return kr(this, Ar, t, "f"), await n, e;
+		}), n = kr(this, jr, "f");
+		return Ar(this, jr, t, "f"), await n, e;
 	}
 };
-Ar = /* @__PURE__ */ new WeakMap();
+jr = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var Mr = function(e, t, n, r) {
+var Nr = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Nr = function(e, t, n, r, i) {
+}, Pr = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Pr, Fr = class extends Dr {
+}, Fr, Ir = class extends Or {
 	constructor() {
-		super(...arguments), Pr.set(this, void 0);
+		super(...arguments), Fr.set(this, void 0);
 	}
-	async open(e, t = T.buffer) {
-		Nr(this, Pr, Mr(this, Pr, "f") ?? new jr(), "f");
-		let n = await Mr(this, Pr, "f").lock(), r;
+	async open(e, t = E.buffer) {
+		Pr(this, Fr, Nr(this, Fr, "f") ?? new Mr(), "f");
+		let n = await Nr(this, Fr, "f").lock(), r;
 		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), E(e), E(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), D(e), D(t));
+		} catch (e) {
+			throw new Fn(e);
+		} finally {
+			n();
+		}
+		return this.incrementSeq(this._ctx), r;
+	}
+};
+Fr = /* @__PURE__ */ new WeakMap();
+// node_modules/@hpke/core/esm/src/senderContext.js
+var Lr = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, Rr = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, zr, Br = class extends Or {
+	constructor(e, t, n, r) {
+		super(e, t, n), Object.defineProperty(this, "enc", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), zr.set(this, void 0), this.enc = r;
+	}
+	async seal(e, t = E.buffer) {
+		Rr(this, zr, Lr(this, zr, "f") ?? new Mr(), "f");
+		let n = await Lr(this, zr, "f").lock(), r;
+		try {
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), D(e), D(t));
 		} catch (e) {
 			throw new Pn(e);
 		} finally {
@@ -2947,42 +2996,9 @@ var Mr = function(e, t, n, r) {
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-Pr = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/senderContext.js
-var Ir = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Lr = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Rr, zr = class extends Dr {
-	constructor(e, t, n, r) {
-		super(e, t, n), Object.defineProperty(this, "enc", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Rr.set(this, void 0), this.enc = r;
-	}
-	async seal(e, t = T.buffer) {
-		Lr(this, Rr, Ir(this, Rr, "f") ?? new jr(), "f");
-		let n = await Ir(this, Rr, "f").lock(), r;
-		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), E(e), E(t));
-		} catch (e) {
-			throw new Nn(e);
-		} finally {
-			n();
-		}
-		return this.incrementSeq(this._ctx), r;
-	}
-};
-Rr = /* @__PURE__ */ new WeakMap();
+zr = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var Br = new Uint8Array([
+var Vr = new Uint8Array([
 	98,
 	97,
 	115,
@@ -2993,11 +3009,11 @@ var Br = new Uint8Array([
 	110,
 	99,
 	101
-]), Vr = new Uint8Array([
+]), Hr = new Uint8Array([
 	101,
 	120,
 	112
-]), Hr = new Uint8Array([
+]), Ur = new Uint8Array([
 	105,
 	110,
 	102,
@@ -3007,11 +3023,11 @@ var Br = new Uint8Array([
 	97,
 	115,
 	104
-]), Ur = new Uint8Array([
+]), Wr = new Uint8Array([
 	107,
 	101,
 	121
-]), Wr = new Uint8Array([
+]), Gr = new Uint8Array([
 	112,
 	115,
 	107,
@@ -3023,14 +3039,14 @@ var Br = new Uint8Array([
 	97,
 	115,
 	104
-]), Gr = new Uint8Array([
+]), Kr = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), Kr = new Uint8Array([
+]), qr = new Uint8Array([
 	72,
 	80,
 	75,
@@ -3041,7 +3057,7 @@ var Br = new Uint8Array([
 	0,
 	0,
 	0
-]), qr = class extends Vn {
+]), Jr = class extends Hn {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -3063,10 +3079,10 @@ var Br = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new Dn("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new Dn("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Dn("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(Kr), this._suiteId.set(qn(this._kem.id, 2), 4), this._suiteId.set(qn(this._kdf.id, 2), 6), this._suiteId.set(qn(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new On("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new On("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new On("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(qr), this._suiteId.set(Jn(this._kem.id, 2), 4), this._suiteId.set(Jn(this._kdf.id, 2), 6), this._suiteId.set(Jn(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -3080,32 +3096,32 @@ var Br = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? Hn.Base : Hn.Auth : e.senderKey === void 0 ? Hn.Psk : Hn.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? Un.Base : Un.Auth : e.senderKey === void 0 ? Un.Psk : Un.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? Hn.Base : Hn.Auth : e.senderPublicKey === void 0 ? Hn.Psk : Hn.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? Un.Base : Un.Auth : e.senderPublicKey === void 0 ? Un.Psk : Un.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = T.buffer) {
+	async seal(e, t, n = E.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = T.buffer) {
+	async open(e, t, n = E.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? T : Qn(n.psk.id), i = await this._kdf.labeledExtract(T, Wr, r), a = n.info === void 0 ? T : Qn(n.info), o = await this._kdf.labeledExtract(T, Hr, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? E : $n(n.psk.id), i = await this._kdf.labeledExtract(E, Gr, r), a = n.info === void 0 ? E : $n(n.info), o = await this._kdf.labeledExtract(E, Ur, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? T : Qn(n.psk.key), l = this._kdf.buildLabeledIkm(Gr, c), u = this._kdf.buildLabeledInfo(Vr, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === Wn.ExportOnly) return {
+		let c = n.psk === void 0 ? E : $n(n.psk.key), l = this._kdf.buildLabeledIkm(Kr, c), u = this._kdf.buildLabeledInfo(Hr, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === Gn.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(Ur, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Br, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(Wr, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Vr, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -3116,28 +3132,28 @@ var Br = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new Er(this._api, this._kdf, i.exporterSecret, n) : new zr(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new Dr(this._api, this._kdf, i.exporterSecret, n) : new Br(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new Tr(this._api, this._kdf, r.exporterSecret) : new Fr(this._api, this._kdf, r);
+		return r.key === void 0 ? new Er(this._api, this._kdf, r.exporterSecret) : new Ir(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Dn("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new On("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new Dn("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new Dn("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new Dn("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new On("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new On("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new On("Too long psk.id");
 		}
 	}
-}, Jr = class extends rr {
+}, Yr = class extends ir {
 	constructor() {
-		let e = new er(), t = new gr(Un.DhkemP256HkdfSha256, e);
-		super(Un.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new tr(), t = new _r(Wn.DhkemP256HkdfSha256, e);
+		super(Wn.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Un.DhkemP256HkdfSha256
+			value: Wn.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3160,7 +3176,7 @@ var Br = new Uint8Array([
 			value: 32
 		});
 	}
-}, Yr = class extends qr {}, Xr = class extends Jr {}, Zr = class extends er {}, Qr = "X25519", $r = new Uint8Array([
+}, Xr = class extends Jr {}, Zr = class extends Yr {}, Qr = class extends tr {}, $r = "X25519", ei = new Uint8Array([
 	48,
 	46,
 	2,
@@ -3177,10 +3193,10 @@ var Br = new Uint8Array([
 	34,
 	4,
 	32
-]), ei = /* @__PURE__ */ (() => {
+]), ti = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), ti = class extends Vn {
+})(), ni = class extends Hn {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -3212,22 +3228,22 @@ var Br = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: Qr }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = $r;
+		}), this._alg = { name: $r }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = ei;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new On(e);
+			throw new kn(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(E(e), !0);
+			return await this._importRawKey(D(e), !0);
 		} catch (e) {
-			throw new kn(e);
+			throw new An(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -3235,17 +3251,17 @@ var Br = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return Yn(t.d).buffer;
+			return Xn(t.d).buffer;
 		} catch (e) {
-			throw new On(e);
+			throw new kn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(E(e), !1);
+			return await this._importRawKey(D(e), !1);
 		} catch (e) {
-			throw new kn(e);
+			throw new An(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -3255,27 +3271,27 @@ var Br = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new kn(e);
+			throw new An(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(Qr, !0, ir);
+			return await this._api.generateKey($r, !0, ar);
 		} catch (e) {
-			throw new Ln(e);
+			throw new Rn(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = E(e), n = await this._hkdf.labeledExtract(T, ar, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, or, T, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = D(e), n = await this._hkdf.labeledExtract(E, or, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, sr, E, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new In(e);
+			throw new Ln(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -3285,13 +3301,13 @@ var Br = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", ei.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: Qr,
+				let t = await this._api.importKey("raw", ti.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: $r,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new kn(e);
+				throw new An(e);
 			}
 		}
 	}
@@ -3299,11 +3315,11 @@ var Br = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: Qr,
+				name: $r,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new On(e);
+			throw new kn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -3313,26 +3329,26 @@ var Br = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== Qr) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== $r) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, ir);
+		return await this._api.importKey("jwk", e, this._alg, !0, ar);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, ir);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, ar);
 	}
-}, ni = class extends rr {
+}, ri = class extends ir {
 	constructor() {
-		let e = new er();
-		super(Un.DhkemX25519HkdfSha256, new ti(e), e), Object.defineProperty(this, "id", {
+		let e = new tr();
+		super(Wn.DhkemX25519HkdfSha256, new ni(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Un.DhkemX25519HkdfSha256
+			value: Wn.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3357,26 +3373,26 @@ var Br = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function D(e) {
+function O(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function ri(e) {
+function ii(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function ii(e) {
+function ai(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function ai(e) {
+function oi(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -3384,102 +3400,102 @@ function ai(e) {
 		return n;
 	}
 }
-function oi(e, t) {
+function si(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function si(e) {
+function ci(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function ci(e, t) {
+function li(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, ri(n));
+			let r = await e.digest(t, ii(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await li(n, t), ri(r));
+			let i = await e.sign("HMAC", await ui(n, t), ii(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await li(n, t), ri(r), ri(i));
+			return e.verify("HMAC", await ui(n, t), ii(r), ii(i));
 		}
 	};
 }
-function li(e, t) {
-	return crypto.subtle.importKey("raw", ri(e), {
+function ui(e, t) {
+	return crypto.subtle.importKey("raw", ii(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function ui(e) {
+function di(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(D(t), D(n));
+			let r = await e.extract(O(t), O(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(D(t), D(n), r);
+			let i = await e.expand(O(t), O(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var di = { randomBytes(e) {
+var fi = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, fi = class extends Error {
+} }, pi = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, O = class extends fi {
+}, k = class extends pi {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, k = class extends fi {
+}, mi = class extends pi {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, pi = class extends fi {
+}, hi = class extends pi {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, mi = class extends fi {
+}, gi = class extends pi {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, hi = class extends fi {
+}, _i = class extends pi {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, A = class extends fi {
+}, A = class extends pi {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function gi(e, t, n) {
+async function vi(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: D(t),
-					info: D(i)
-				}, D(r), a ? D(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: O(t),
+					info: O(i)
+				}, O(r), a ? O(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new hi(`${e}`);
+				throw new _i(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: D(r)
-			}, D(t), i ? D(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: O(r)
+			}, O(t), i ? O(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -3488,38 +3504,38 @@ async function gi(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: D(i)
+				info: O(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(D(t), r))
+				secret: new Uint8Array(await a.export(O(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: D(a),
-					enc: D(r)
+					info: O(a),
+					enc: O(r)
 				});
-				return new Uint8Array(await o.export(D(t), i));
+				return new Uint8Array(await o.export(O(t), i));
 			} catch (e) {
-				throw new hi(`${e}`);
+				throw new _i(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? _i(t) : t;
-				return await n.kem.deserializePrivateKey(D(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? yi(t) : t;
+				return await n.kem.deserializePrivateKey(O(r));
 			} catch (e) {
-				throw new hi(`${e}`);
+				throw new _i(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(D(e));
+				return await n.kem.deserializePublicKey(O(e));
 			} catch (e) {
-				throw new hi(`${e}`);
+				throw new _i(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -3535,11 +3551,11 @@ async function gi(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new hi(`${e}`);
+				throw new _i(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(D(e));
+			let t = await n.kem.deriveKeyPair(O(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -3556,12 +3572,12 @@ async function gi(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function _i(e) {
+function yi(e) {
 	let t = 66 - e.byteLength;
-	return oi(new Uint8Array(t), e);
+	return si(new Uint8Array(t), e);
 }
 // src/lib/e2ee/suite.ts
-var vi = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", yi = (e) => e, bi = {
+var bi = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", xi = (e) => e, Si = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -3570,36 +3586,36 @@ var vi = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", yi = (e) => e, bi = {
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", yi(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, yi(t)));
+		let n = await crypto.subtle.importKey("pkcs8", xi(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, xi(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", yi(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, yi(n), yi(t));
+		let r = await crypto.subtle.importKey("raw", xi(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, xi(n), xi(t));
 	}
-}, xi = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", yi(t), "AES-GCM", !1, [e]), o = {
+}, Ci = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", xi(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: yi(n),
-		additionalData: yi(r)
+		iv: xi(n),
+		additionalData: xi(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, yi(i)));
-}, Si = {
-	encrypt: xi("encrypt"),
-	decrypt: xi("decrypt")
-}, Ci = h(m("HPKE-v1KEM"), g(32, 2));
-function wi(e) {
+	return new Uint8Array(await crypto.subtle[e](o, a, xi(i)));
+}, wi = {
+	encrypt: Ci("encrypt"),
+	decrypt: Ci("decrypt")
+}, Ti = _(g("HPKE-v1KEM"), v(32, 2));
+function Ei(e) {
 	let t = /* @__PURE__ */ new WeakMap();
 	return {
 		...e,
 		async deriveKeyPair(n) {
-			let r = await e.deriveKeyPair(n), i = h(Ci, m("dkp_prk"), n);
+			let r = await e.deriveKeyPair(n), i = _(Ti, g("dkp_prk"), n);
 			return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
 		},
 		async exportPrivateKey(n) {
 			let r = t.get(n);
 			if (!r) return e.exportPrivateKey(n);
-			let i = h(g(32, 2), Ci, m("sk"));
+			let i = _(v(32, 2), Ti, g("sk"));
 			return new Uint8Array(await crypto.subtle.deriveBits({
 				name: "HKDF",
 				hash: "SHA-256",
@@ -3609,26 +3625,26 @@ function wi(e) {
 		}
 	};
 }
-async function Ti() {
-	let e = new Yr({
-		kem: new ni(),
-		kdf: new Zr(),
-		aead: new yr()
+async function Di() {
+	let e = new Xr({
+		kem: new ri(),
+		kdf: new Qr(),
+		aead: new br()
 	});
 	return {
-		name: vi,
-		kdf: ui(new Zr()),
-		hash: ci(crypto.subtle, "SHA-256"),
-		hpke: wi(await gi({
+		name: bi,
+		kdf: di(new Qr()),
+		hash: li(crypto.subtle, "SHA-256"),
+		hpke: Ei(await vi({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, Si, e)),
-		signature: bi,
-		rng: di
+		}, wi, e)),
+		signature: Si,
+		rng: fi
 	};
 }
-async function Ei({ hpke: e }, t) {
+async function Oi({ hpke: e }, t) {
 	let n = await e.importPublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
 	return new Uint8Array(await crypto.subtle.deriveBits({
 		name: "X25519",
@@ -3636,26 +3652,26 @@ async function Ei({ hpke: e }, t) {
 	}, await e.importPrivateKey(t), 256));
 }
 // src/lib/e2ee/chatkeys.ts
-var Di = 16, Oi = 12, ki = 1024, Ai = /* @__PURE__ */ new Uint8Array();
-async function ji(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Oi));
-	return h(r, await Si.encrypt(e, r, t, n));
+var ki = 16, Ai = 12, ji = 1024, Mi = /* @__PURE__ */ new Uint8Array();
+async function Ni(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ai));
+	return _(r, await wi.encrypt(e, r, t, n));
 }
-var Mi = class {
+var Pi = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= ki) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= ji) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = h(...[...this.keys].flatMap(([e, t]) => [g(e, 4), t])), n = await ji(e, Ai, t);
-		return t.fill(0), y(n);
+		let t = _(...[...this.keys].flatMap(([e, t]) => [v(e, 4), t])), n = await Ni(e, Mi, t);
+		return t.fill(0), x(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new C(b(t)), i = await Si.decrypt(e, r.take(Oi), Ai, r.take(r.left));
-		for (let e = new C(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(Di)];
+		let r = new w(S(t)), i = await wi.decrypt(e, r.take(Ai), Mi, r.take(r.left));
+		for (let e = new w(i); e.left > 0;) {
+			let [t, r] = [e.integer(4), e.take(ki)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -3663,14 +3679,14 @@ var Mi = class {
 	async seal(e, t, n) {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
-		let i = g(e, 4);
-		return y(h(i, await ji(r, h(i, m(t)), m(JSON.stringify(n)))));
+		let i = v(e, 4);
+		return x(_(i, await Ni(r, _(i, g(t)), g(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new C(b(t)), r = n.integer(4), i = n.take(Oi), a = this.keys.get(r);
+		let n = new w(S(t)), r = n.integer(4), i = n.take(Ai), a = this.keys.get(r);
 		return a ? {
-			fields: pt(await Si.decrypt(a, i, h(g(r, 4), m(e)), n.take(n.left))),
-			nonce: x(i)
+			fields: mt(await wi.decrypt(a, i, _(v(r, 4), g(e)), n.take(n.left))),
+			nonce: ee(i)
 		} : null;
 	}
 	erase() {
@@ -3695,16 +3711,16 @@ var Mi = class {
 	permitted: 160,
 	excluded: 161
 };
-function Ni(e) {
+function Fi(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw S();
+			if (t < 1 || t > 3) throw C();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw S();
+		if (n + a > e.length) throw C();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -3714,67 +3730,67 @@ function Ni(e) {
 	return t;
 }
 function M(e, t) {
-	return Ni(N(e, t));
+	return Fi(N(e, t));
 }
 function N(e, t) {
-	if (e?.tag !== t) throw S();
+	if (e?.tag !== t) throw C();
 	return e.content;
 }
-function Pi(e) {
+function Ii(e) {
 	let t = [], n = 0;
 	for (let r of N(e, j.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var Fi = (e) => String.fromCharCode(...e);
-function Ii(e) {
-	let t = Fi(N(e, e?.tag === j.time ? j.time : j.utcTime)), n = e?.tag === j.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw S();
+var Li = (e) => String.fromCharCode(...e);
+function Ri(e) {
+	let t = Li(N(e, e?.tag === j.time ? j.time : j.utcTime)), n = e?.tag === j.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw C();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function Li(e) {
-	if (e.length === 0 || e[0] >= 128) throw S();
+function zi(e) {
+	if (e.length === 0 || e[0] >= 128) throw C();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
-var Ri = [
+var Bi = [
 	j.email,
 	j.dns,
 	j.uri,
 	j.address
 ];
-function zi(e, t) {
+function Vi(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== j.address && !Bi(t) ? !1 : (r.length === 0 || r.some((e) => Vi(t, e))) && !n.some((e) => !e.permitted && Vi(t, e));
+	return t.tag !== j.address && !Hi(t) ? !1 : (r.length === 0 || r.some((e) => Ui(t, e))) && !n.some((e) => !e.permitted && Ui(t, e));
 }
-function Bi(e) {
-	let t = Fi(e.content).toLowerCase(), n = e.tag === j.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === j.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === j.uri && /^[\d.]+$/.test(n ?? "");
+function Hi(e) {
+	let t = Li(e.content).toLowerCase(), n = e.tag === j.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === j.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === j.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function Vi(e, { permitted: t, base: n }) {
+function Ui(e, { permitted: t, base: n }) {
 	if (e.tag === j.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = Bi(e), i = Fi(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === j.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === j.email && a >= 0) return r === o && Fi(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = Hi(e), i = Li(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === j.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === j.email && a >= 0) return r === o && Li(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var Hi = "2.5.29.32.0";
-function Ui(e) {
+var Wi = "2.5.29.32.0";
+function Gi(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [Hi];
+	], i = [Wi];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Hi && (i.includes(e) || i.includes(Hi)));
-		if (o.asserted.includes(Hi) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Hi || e.subject === Hi)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Hi)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Wi && (i.includes(e) || i.includes(Wi)));
+		if (o.asserted.includes(Wi) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Wi || e.subject === Wi)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Wi)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -3782,23 +3798,23 @@ function Ui(e) {
 	return !0;
 }
 // src/lib/account/signature.ts
-var { subtle: Wi } = crypto, Gi = 1024, Ki = {
+var { subtle: Ki } = crypto, qi = 1024, Ji = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, qi = {
+}, Yi = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, Ji = {
+}, Xi = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, Yi = {
+}, Zi = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, Xi = {
+}, Qi = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -3825,19 +3841,19 @@ var { subtle: Wi } = crypto, Gi = 1024, Ki = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function Zi(e) {
-	if (!e) throw S();
+function $i(e) {
+	if (!e) throw C();
 	let [t, n] = M(e, j.sequence), [r, i] = M(t, j.sequence), a;
-	switch (Pi(r)) {
+	switch (Ii(r)) {
 		case "1.2.840.10045.2.1":
-			a = Ki[Pi(i)];
+			a = Ji[Ii(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = M(Ni(N(n, j.bits).slice(1))[0], j.sequence);
-			Qi(N(e, j.integer)) >= Gi && (a = "RSA");
+			let [e] = M(Fi(N(n, j.bits).slice(1))[0], j.sequence);
+			ea(N(e, j.integer)) >= qi && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -3845,15 +3861,15 @@ function Zi(e) {
 		kind: a
 	} : null;
 }
-function Qi(e) {
+function ea(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function $i(e) {
+function ta(e) {
 	let [t, n] = M(e, j.sequence);
-	return Pi(t) === "1.2.840.113549.1.1.10" ? ea(n) : Xi[Pi(t)] ?? null;
+	return Ii(t) === "1.2.840.113549.1.1.10" ? na(n) : Qi[Ii(t)] ?? null;
 }
-function ea(e) {
+function na(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
@@ -3861,78 +3877,78 @@ function ea(e) {
 		163
 	].map((t) => {
 		let n = M(e, j.sequence).find((e) => e.tag === t);
-		return n && Ni(n.content)[0];
+		return n && Fi(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => Ji[Pi(M(e, j.sequence)[0])], [o, s] = M(n, j.sequence), c = a(t);
-	return !c || Pi(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Li(N(r, j.integer)) === Yi[c] ? {
+	let a = (e) => Xi[Ii(M(e, j.sequence)[0])], [o, s] = M(n, j.sequence), c = a(t);
+	return !c || Ii(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : zi(N(r, j.integer)) === Zi[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function ta(e, t) {
+function ra(e, t) {
 	let n = new Uint8Array(2 * t);
-	return M(Ni(e)[0], j.sequence).forEach((e, r) => {
+	return M(Fi(e)[0], j.sequence).forEach((e, r) => {
 		let i = N(e, j.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw S();
+		if (r > 1 || a.length > t) throw C();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function na({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => Wi.importKey("spki", e, t, !1, ["verify"]);
+async function ia({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => Ki.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && Wi.verify(t, await a(t), i, r);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && Wi.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && Ki.verify(t, await a(t), i, r);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && Ki.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), ta(i, qi[t]), r);
-		default: return t === "RSA" && Wi.verify({
+		}), ra(i, Yi[t]), r);
+		default: return t === "RSA" && Ki.verify({
 			name: n.name,
-			saltLength: Yi[n.hash]
+			saltLength: Zi[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/lib/account/certificate.ts
-var ra = 100;
-function ia(e, t, n) {
+var aa = 100;
+function oa(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
 			let e = N(t, j.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = M(t, j.sequence).filter((e) => Ri.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = M(t, j.sequence).filter((e) => Bi.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of M(t, j.sequence)) e.tag === j.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Li(N(e, j.integer));
+			for (let e of M(t, j.sequence)) e.tag === j.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = zi(N(e, j.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = M(t, j.sequence).flatMap((e) => Ni(e.content).map((t) => {
+			let e = M(t, j.sequence).flatMap((e) => Fi(e.content).map((t) => {
 				let [n] = M(t, j.sequence);
-				if (!n || e.tag !== j.permitted && e.tag !== j.excluded) throw S();
+				if (!n || e.tag !== j.permitted && e.tag !== j.excluded) throw C();
 				return {
 					permitted: e.tag === j.permitted,
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => Ri.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => Bi.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = M(t, j.sequence).map((e) => Pi(M(e, j.sequence)[0])), !0;
+		case "2.5.29.32": return n.policies.asserted = M(t, j.sequence).map((e) => Ii(M(e, j.sequence)[0])), !0;
 		case "2.5.29.33": return n.policies.mappings = M(t, j.sequence).map((e) => {
 			let [t, n] = M(e, j.sequence);
 			return {
-				issuer: Pi(t),
-				subject: Pi(n)
+				issuer: Ii(t),
+				subject: Ii(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of M(t, j.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Li(e.content);
+			for (let e of M(t, j.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = zi(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = M(t, j.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Pi(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = Li(N(t, j.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = M(t, j.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Ii(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = zi(N(t, j.integer)), !0;
 		default: return !1;
 	}
 }
-function aa(e) {
+function sa(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -3950,36 +3966,36 @@ function aa(e) {
 		}
 	}, n = /* @__PURE__ */ new Set();
 	for (let r of e ? M(M(e, j.extensions)[0], j.sequence) : []) {
-		let [e, ...i] = M(r, j.sequence), a = Pi(e);
-		if (n.has(a)) throw S();
+		let [e, ...i] = M(r, j.sequence), a = Ii(e);
+		if (n.has(a)) throw C();
 		n.add(a);
-		let o = i[0]?.tag === j.boolean && i[0].content[0] !== 0, s = N(i.at(-1), j.octets), c = a.startsWith("2.5.29.") && ia(a, Ni(s)[0], t);
+		let o = i[0]?.tag === j.boolean && i[0].content[0] !== 0, s = N(i.at(-1), j.octets), c = a.startsWith("2.5.29.") && oa(a, Fi(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function oa(e) {
-	let t = Ni(e), [n, r, i] = M(t[0], j.sequence), a = M(n, j.sequence), o = a[0]?.tag === j.version ? Li(N(M(a.shift(), j.version)[0], j.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !v(N(r, j.sequence), N(c, j.sequence))) throw S();
-	Li(N(s, j.integer));
-	let [m, h] = M(u, j.sequence), g = aa(o === 3 ? p.find((e) => e.tag === j.extensions) : void 0);
+function ca(e) {
+	let t = Fi(e), [n, r, i] = M(t[0], j.sequence), a = M(n, j.sequence), o = a[0]?.tag === j.version ? zi(N(M(a.shift(), j.version)[0], j.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !b(N(r, j.sequence), N(c, j.sequence))) throw C();
+	zi(N(s, j.integer));
+	let [m, h] = M(u, j.sequence), g = sa(o === 3 ? p.find((e) => e.tag === j.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === j.dns).map((e) => Fi(e.content)),
-		from: Ii(m),
-		until: Ii(h),
-		publicKey: Zi(f),
+		names: g.altNames.filter((e) => e.tag === j.dns).map((e) => Li(e.content)),
+		from: Ri(m),
+		until: Ri(h),
+		publicKey: $i(f),
 		issuer: l.whole,
 		subject: d.whole,
-		selfIssued: v(l.whole, d.whole),
+		selfIssued: b(l.whole, d.whole),
 		signed: n.whole,
-		scheme: $i(r),
+		scheme: ta(r),
 		signature: N(i, j.bits).slice(1)
 	};
 }
-var sa = {
+var la = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -3994,59 +4010,59 @@ var sa = {
 		hash: "SHA-256"
 	}
 };
-async function ca({ publicKey: e }, t, n) {
-	let r = e && sa[e.kind];
-	return e && r ? na(e, r, t, n) : !1;
+async function ua({ publicKey: e }, t, n) {
+	let r = e && la[e.kind];
+	return e && r ? ia(e, r, t, n) : !1;
 }
-function la(e, t) {
+function da(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function ua(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => v(e.der, t.der)) && e.every((e) => e.altNames.every((e) => zi(t.subtrees, e))) && (!n || Ui(e));
+function fa(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => b(e.der, t.der)) && e.every((e) => e.altNames.every((e) => Vi(t.subtrees, e))) && (!n || Gi(e));
 }
-async function da(e, t, n) {
-	let [r, ...i] = e.map(oa);
-	if (!r || !la(r, n)) return null;
-	if (t.some((e) => v(e, r.der))) return r;
+async function pa(e, t, n) {
+	let [r, ...i] = e.map(ca);
+	if (!r || !da(r, n)) return null;
+	if (t.some((e) => b(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [oa(e)];
+			return [ca(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => la(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => da(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !v(l.subject, t) || ++s > ra || !ua(e, l, o)) && await na(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !b(l.subject, t) || ++s > aa || !fa(e, l, o)) && await ia(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var fa = new br(), pa = new xr();
-async function ma(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await _a(e, t, a, i).createSenderContext({
-		recipientPublicKey: ga,
+var ma = new xr(), ha = new Sr();
+async function ga(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await ya(e, t, a, i).createSenderContext({
+		recipientPublicKey: va,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: va(o)
+		context: ba(o)
 	};
 }
-async function ha(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await _a(e, t, a, r).createRecipientContext({
-		recipientKey: ga,
+async function _a(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await ya(e, t, a, r).createRecipientContext({
+		recipientKey: va,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), va(o);
+	return a.fill(0), ba(o);
 }
-var ga = {};
-function _a({ id: e }, t, n, r) {
-	return new Yr({
+var va = {};
+function ya({ id: e }, t, n, r) {
+	return new Xr({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -4055,94 +4071,94 @@ function _a({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new Zr(),
+		kdf: new Qr(),
 		aead: t
 	});
 }
-function va(e) {
+function ba(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
-		export: async (t, n) => new Uint8Array(await e.export(m(t), n))
+		export: async (t, n) => new Uint8Array(await e.export(g(t), n))
 	};
 }
 // node_modules/@noble/hashes/_u64.js
-var ya = /* @__PURE__ */ BigInt(2 ** 32 - 1), ba = /* @__PURE__ */ BigInt(32);
-function xa(e, t = !1) {
+var xa = /* @__PURE__ */ BigInt(2 ** 32 - 1), Sa = /* @__PURE__ */ BigInt(32);
+function Ca(e, t = !1) {
 	return t ? {
-		h: Number(e & ya),
-		l: Number(e >> ba & ya)
+		h: Number(e & xa),
+		l: Number(e >> Sa & xa)
 	} : {
-		h: Number(e >> ba & ya) | 0,
-		l: Number(e & ya) | 0
+		h: Number(e >> Sa & xa) | 0,
+		l: Number(e & xa) | 0
 	};
 }
-function Sa(e, t = !1) {
+function wa(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = xa(e[a], t);
+		let { h: n, l: o } = Ca(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var Ca = (e, t, n) => e << n | t >>> 32 - n, wa = (e, t, n) => t << n | e >>> 32 - n, Ta = (e, t, n) => t << n - 32 | e >>> 64 - n, Ea = (e, t, n) => e << n - 32 | t >>> 64 - n;
+var Ta = (e, t, n) => e << n | t >>> 32 - n, Ea = (e, t, n) => t << n | e >>> 32 - n, Da = (e, t, n) => t << n - 32 | e >>> 64 - n, Oa = (e, t, n) => e << n - 32 | t >>> 64 - n;
 // node_modules/@noble/hashes/utils.js
-function Da(e) {
+function ka(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Oa(e, t = "") {
+function Aa(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function ka(e, t, n = "") {
-	let r = Da(e), i = e?.length, a = t !== void 0;
+function ja(e, t, n = "") {
+	let r = ka(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Aa(e) {
+function Ma(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	Oa(e.outputLen), Oa(e.blockLen);
+	Aa(e.outputLen), Aa(e.blockLen);
 }
-function ja(e, t = !0) {
+function Na(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function Ma(e, t) {
-	ka(e, void 0, "digestInto() output");
+function Pa(e, t) {
+	ja(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function Na(e) {
+function Fa(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function Pa(...e) {
+function Ia(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function Fa(e) {
+function La(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function Ia(e, t) {
+function Ra(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var La = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Ra(e) {
+var za = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Ba(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function za(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Ra(e[t]);
+function Va(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Ba(e[t]);
 	return e;
 }
-var Ba = La ? (e) => e : za;
-function Va(e, t = {}) {
+var Ha = za ? (e) => e : Va;
+function Ua(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var Ha = (e) => ({ oid: Uint8Array.from([
+var Wa = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -4154,36 +4170,36 @@ var Ha = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), Ua = BigInt(0), Wa = BigInt(1), Ga = BigInt(2), Ka = BigInt(7), qa = BigInt(256), Ja = BigInt(113), Ya = [], Xa = [], Za = [];
-for (let e = 0, t = Wa, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], Ya.push(2 * (5 * r + n)), Xa.push((e + 1) * (e + 2) / 2 % 64);
-	let i = Ua;
-	for (let e = 0; e < 7; e++) t = (t << Wa ^ (t >> Ka) * Ja) % qa, t & Ga && (i ^= Wa << (Wa << BigInt(e)) - Wa);
-	Za.push(i);
+]) }), Ga = BigInt(0), Ka = BigInt(1), qa = BigInt(2), Ja = BigInt(7), Ya = BigInt(256), Xa = BigInt(113), Za = [], Qa = [], $a = [];
+for (let e = 0, t = Ka, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], Za.push(2 * (5 * r + n)), Qa.push((e + 1) * (e + 2) / 2 % 64);
+	let i = Ga;
+	for (let e = 0; e < 7; e++) t = (t << Ka ^ (t >> Ja) * Xa) % Ya, t & qa && (i ^= Ka << (Ka << BigInt(e)) - Ka);
+	$a.push(i);
 }
-var Qa = Sa(Za, !0), $a = Qa[0], eo = Qa[1], to = (e, t, n) => n > 32 ? Ta(e, t, n) : Ca(e, t, n), no = (e, t, n) => n > 32 ? Ea(e, t, n) : wa(e, t, n);
-function ro(e, t = 24) {
+var eo = wa($a, !0), to = eo[0], no = eo[1], ro = (e, t, n) => n > 32 ? Da(e, t, n) : Ta(e, t, n), io = (e, t, n) => n > 32 ? Oa(e, t, n) : Ea(e, t, n);
+function ao(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = to(a, o, 1) ^ n[r], c = no(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = ro(a, o, 1) ^ n[r], c = io(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = Xa[n], a = to(t, i, r), o = no(t, i, r), s = Ya[n];
+			let r = Qa[n], a = ro(t, i, r), o = io(t, i, r), s = Za[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= $a[r], e[1] ^= eo[r];
+		e[0] ^= to[r], e[1] ^= no[r];
 	}
-	Pa(n);
+	Ia(n);
 }
-var io = class e {
+var oo = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -4196,17 +4212,17 @@ var io = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Oa(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Na(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Aa(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Fa(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		Ba(this.state32), ro(this.state32, this.rounds), Ba(this.state32), this.posOut = 0, this.pos = 0;
+		Ha(this.state32), ao(this.state32, this.rounds), Ha(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		ja(this), ka(e);
+		Na(this), ja(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -4222,7 +4238,7 @@ var io = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		ja(this, !1), ka(e), this.finish();
+		Na(this, !1), ja(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -4236,94 +4252,94 @@ var io = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return Oa(e), this.xofInto(new Uint8Array(e));
+		return Aa(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (Ma(e, this), this.finished) throw Error("digest() was already called");
+		if (Pa(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, Pa(this.state);
+		this.destroyed = !0, Ia(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, ao = /* @__PURE__ */ ((e, t, n, r = {}) => Va(() => new io(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Ha(8)), { subtle: oo } = crypto, so = oo, co = { name: "ML-KEM-768" }, lo = "raw-public", uo = async (e, t) => new Uint8Array(await oo.deriveBits({
+}, so = /* @__PURE__ */ ((e, t, n, r = {}) => Ua(() => new oo(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Wa(8)), { subtle: co } = crypto, lo = co, uo = { name: "ML-KEM-768" }, fo = "raw-public", po = async (e, t) => new Uint8Array(await co.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), fo = async (e, t = "raw") => new Uint8Array(await oo.exportKey(t, e)), po = new Xr(), mo = {
+}, e, 256)), mo = async (e, t = "raw") => new Uint8Array(await co.exportKey(t, e)), ho = new Zr(), go = {
 	id: 16,
 	async generate() {
-		let e = await oo.generateKey({
+		let e = await co.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return ho(e.privateKey, await fo(e.publicKey));
+		return _o(e.privateKey, await mo(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await po.encap({ recipientPublicKey: await go(e) });
+		let { enc: t, sharedSecret: n } = await ho.encap({ recipientPublicKey: await vo(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function ho(e, t) {
+function _o(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await go(t)
+				publicKey: await vo(t)
 			};
-			return new Uint8Array(await po.decap({
+			return new Uint8Array(await ho.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw S();
+				throw C();
 			}));
 		}
 	};
 }
-var go = (e) => po.deserializePublicKey(e).catch(() => {
-	throw S();
-}), _o = 1184, vo = 1088, yo = {
+var vo = (e) => ho.deserializePublicKey(e).catch(() => {
+	throw C();
+}), yo = 1184, bo = 1088, xo = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([oo.generateKey(co, !1, ["encapsulateBits", "decapsulateBits"]), oo.generateKey("X25519", !1, ["deriveBits"])]);
-		return bo(async (t) => new Uint8Array(await so.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, h(await fo(e.publicKey, lo), await fo(t.publicKey)));
+		let [e, t] = await Promise.all([co.generateKey(uo, !1, ["encapsulateBits", "decapsulateBits"]), co.generateKey("X25519", !1, ["deriveBits"])]);
+		return So(async (t) => new Uint8Array(await lo.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, _(await mo(e.publicKey, fo), await mo(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw S();
-		let t = e.slice(_o), [n, r, i] = await Promise.all([
-			oo.importKey(lo, e.slice(0, _o), co, !0, ["encapsulateBits"]).catch(() => {
-				throw S();
+		if (e.length !== 1216) throw C();
+		let t = e.slice(yo), [n, r, i] = await Promise.all([
+			co.importKey(fo, e.slice(0, yo), uo, !0, ["encapsulateBits"]).catch(() => {
+				throw C();
 			}),
-			oo.importKey("raw", t, "X25519", !0, []),
-			oo.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await so.encapsulateBits("ML-KEM-768", n), s = await fo(i.publicKey), c = xo(new Uint8Array(a), await uo(i.privateKey, r), s, t);
+			co.importKey("raw", t, "X25519", !0, []),
+			co.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await lo.encapsulateBits("ML-KEM-768", n), s = await mo(i.publicKey), c = Co(new Uint8Array(a), await po(i.privateKey, r), s, t);
 		return {
-			enc: h(new Uint8Array(o), s),
+			enc: _(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function bo(e, t, n) {
+function So(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw S();
-			let i = r.slice(vo), a = await oo.importKey("raw", i, "X25519", !0, []);
-			return xo(await e(r.slice(0, vo)), await uo(t, a), i, n.slice(_o));
+			if (r.length !== 1120) throw C();
+			let i = r.slice(bo), a = await co.importKey("raw", i, "X25519", !0, []);
+			return Co(await e(r.slice(0, bo)), await po(t, a), i, n.slice(yo));
 		}
 	};
 }
-function xo(e, t, n, r) {
-	let i = h(e, t, n, r, m("\\.//^\\")), a = ao(i);
+function Co(e, t, n, r) {
+	let i = _(e, t, n, r, g("\\.//^\\")), a = so(i);
 	for (let n of [
 		e,
 		t,
@@ -4331,21 +4347,21 @@ function xo(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var So;
-function Co() {
-	return So ??= yo.generate().then(() => !0, () => !1), So;
+var wo;
+function To() {
+	return wo ??= xo.generate().then(() => !0, () => !1), wo;
 }
 // src/lib/e2ee/connectorcert.ts
-var wo = 2400, To = 5, Eo = 2 ** 40, Do = 8192, Oo = 3e5, ko = 864e5, Ao = [
+var Eo = 2400, Do = 5, Oo = 2 ** 40, ko = 8192, Ao = 3e5, jo = 864e5, Mo = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions"
-], jo = (e, ...t) => h(m(`${e}\0`), ...t.map(_));
-function Mo(e) {
-	let t = new C(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
+], No = (e, ...t) => _(g(`${e}\0`), ...t.map(y));
+function Po(e) {
+	let t = new w(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
-	let a = new C(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
+	let a = new w(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
 		s(),
 		s(),
 		s()
@@ -4355,8 +4371,8 @@ function Mo(e) {
 		a.integer(8)
 	];
 	a.end();
-	let m = f < p && p < Eo && (p - f) * 1e3 <= ko;
-	if (o !== 1 || !m || i.length > To || e.length > wo) throw Error("e2ee: malformed connector certificate");
+	let m = f < p && p < Oo && (p - f) * 1e3 <= jo;
+	if (o !== 1 || !m || i.length > Do || e.length > Eo) throw Error("e2ee: malformed connector certificate");
 	return {
 		domain: c,
 		type: l,
@@ -4369,19 +4385,19 @@ function Mo(e) {
 		signature: r
 	};
 }
-async function No(e, t) {
+async function Fo(e, t) {
 	try {
-		let n = b(e), r = new C(n), [i, a, o] = [
-			Mo(r.bytes16()),
+		let n = S(e), r = new w(n), [i, a, o] = [
+			Po(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), y(n) !== e || i.type !== t.kind || !Ao.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), x(n) !== e || i.type !== t.kind || !Mo.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
-		let s = jo("sotto connector 1 leaf", m(t.room), m(t.participant), t.signatureKey, a), c = await crypto.subtle.importKey("raw", i.key, "Ed25519", !1, ["verify"]);
+		let s = No("sotto connector 1 leaf", g(t.room), g(t.participant), t.signatureKey, a), c = await crypto.subtle.importKey("raw", i.key, "Ed25519", !1, ["verify"]);
 		return await crypto.subtle.verify("Ed25519", c, o, s) ? {
 			subject: t,
 			encryptionKey: a,
@@ -4391,30 +4407,30 @@ async function No(e, t) {
 		return null;
 	}
 }
-async function Po({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
+async function Io({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
 	try {
-		let o = await da(r, a, n);
-		return o !== null && o.names.includes(i) && await ca(o, h(m("sotto kms 1 connector\0"), e), t);
+		let o = await pa(r, a, n);
+		return o !== null && o.names.includes(i) && await ua(o, _(g("sotto kms 1 connector\0"), e), t);
 	} catch {
 		return !1;
 	}
 }
-async function Fo({ certificate: e }, t, n, r) {
+async function Lo({ certificate: e }, t, n, r) {
 	let i = e.chain.length > 0;
-	return e.domain === t.domain ? await Po(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Oo) || !r && n > e.until + Oo ? "invalid" : n > e.until + ko ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
+	return e.domain === t.domain ? await Io(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Ao) || !r && n > e.until + Ao ? "invalid" : n > e.until + jo ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
 }
-async function Io({ subject: e, encryptionKey: t }, n, r, a) {
-	if (r.length > Do) throw new i("too_large");
-	let o = jo(`sotto connector 1 ${a ? "" : "unsigned "}secret`, m(e.room), m(e.participant), m(n), t), s = h(o, r), c = a ? h(await a(s), r) : h(r);
+async function Ro({ subject: e, encryptionKey: t }, n, r, a) {
+	if (r.length > ko) throw new i("too_large");
+	let o = No(`sotto connector 1 ${a ? "" : "unsigned "}secret`, g(e.room), g(e.participant), g(n), t), s = _(o, r), c = a ? _(await a(s), r) : _(r);
 	try {
-		let { enc: e, context: n } = await ma(mo, fa, t, o);
-		return h(e, await n.seal(c));
+		let { enc: e, context: n } = await ga(go, ma, t, o);
+		return _(e, await n.seal(c));
 	} finally {
 		for (let e of [s, c]) e.fill(0);
 	}
 }
 // src/lib/e2ee/certifications.ts
-var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Go = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), Ko = class {
+var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", qo = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), Jo = class {
 	provider;
 	room;
 	changed;
@@ -4427,40 +4443,40 @@ var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = 
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - Ho, !1);
+		this.fetchTrust(performance.now() - Wo, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !Wo(e) ? e : {
+		return !e.connector || !Ko(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(Go(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(qo(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(Go(e));
+		let t = this.checks.get(qo(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
 	isUnverified(e) {
-		let t = this.checks.get(Go(e));
+		let t = this.checks.get(qo(e));
 		return t?.result.state === "uncertified" && t.proof !== null;
 	}
 	retain(e) {
-		let t = new Set(e.filter(Wo).map(Go));
+		let t = new Set(e.filter(Ko).map(qo));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
 		this.closed = !0, clearTimeout(this.retryTimer);
 	}
 	startCheck(e, t) {
-		let n = yt(e);
-		if (!n.connector || !Wo(n)) return null;
-		let r = this.checks.get(Go(n));
-		if (r && (r.result.state === "invalid" || v(r.credential, e.credential))) return r.done;
+		let n = bt(e);
+		if (!n.connector || !Ko(n)) return null;
+		let r = this.checks.get(qo(n));
+		if (r && (r.result.state === "invalid" || b(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
 			seenAt: performance.now(),
@@ -4469,9 +4485,9 @@ var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = 
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(Go(n), i);
-		let { kind: a } = n.connector, { certificate: o } = pt(e.credential);
-		return typeof o != "string" || o === "" || !Ao.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = No(o, {
+		this.checks.set(qo(n), i);
+		let { kind: a } = n.connector, { certificate: o } = mt(e.credential);
+		return typeof o != "string" || o === "" || !Mo.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = Fo(o, {
 			kind: a,
 			room: this.room,
 			participant: n.participant,
@@ -4484,9 +4500,9 @@ var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = 
 			e.result = { state: "invalid" };
 			return;
 		}
-		let a = y(t.certificate.key), o = async (e) => {
+		let a = x(t.certificate.key), o = async (e) => {
 			if (!e) return null;
-			let i = await Fo(t, e, e.clockAtZero + n, r);
+			let i = await Lo(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
 			let { basis: o, fingerprint: s } = e.service;
 			return i === "certified" ? {
@@ -4497,9 +4513,9 @@ var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = 
 				fingerprint: s
 			} : { state: i };
 		}, s = async (e) => o(await this.fetchTrust(e, t.certificate.chain.length === 0)), c = await o(this.trustByServiceKey.get(a));
-		if (c?.state !== "certified" && (c = await s(n - zo)), c?.state !== "certified" && (c = await s(c ? n : n - Vo) ?? c), !c && e.result !== i) return;
+		if (c?.state !== "certified" && (c = await s(n - Vo)), c?.state !== "certified" && (c = await s(c ? n : n - Uo) ?? c), !c && e.result !== i) return;
 		e.result = c ?? { state: "uncertified" };
-		let l = !c && performance.now() - n < Ho ? Uo : Ho;
+		let l = !c && performance.now() - n < Wo ? Go : Wo;
 		e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), l));
 	}
 	async retry() {
@@ -4513,19 +4529,19 @@ var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = 
 		let n = performance.now(), r = new Promise((e) => {
 			let i = !1, o = setTimeout(() => {
 				i = !0, e(null);
-			}, Lo);
+			}, zo);
 			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((r) => {
 				let a = r ? {
 					...r,
 					clockAtZero: Date.now() + r.clockOffsetMs - performance.now()
 				} : null;
-				e(a), !a || !i || this.closed || performance.now() - n > Ro || (this.request = {
+				e(a), !a || !i || this.closed || performance.now() - n > Bo || (this.request = {
 					at: n,
 					withChain: t,
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				w("KMS roots unavailable", a(t).code), this.request?.trust === r && performance.now() - n < Bo && (this.request = null), e(null);
+				T("KMS roots unavailable", a(t).code), this.request?.trust === r && performance.now() - n < Ho && (this.request = null), e(null);
 			}).finally(() => clearTimeout(o));
 		});
 		return this.request = {
@@ -4534,11 +4550,11 @@ var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = 
 			trust: r
 		}, r;
 	}
-}, qo = 6e4, Jo = 2e4, Yo = (e) => e.connector?.certification?.state, Xo = (e) => ({
+}, Yo = 6e4, Xo = 2e4, Zo = (e) => e.connector?.certification?.state, Qo = (e) => ({
 	topic: "uncertified",
-	id: Bt(e) ?? "",
+	id: Vt(e) ?? "",
 	name: e.name
-}), Zo = class {
+}), $o = class {
 	certifications;
 	self;
 	hooks;
@@ -4548,21 +4564,21 @@ var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = 
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new Ko(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new Jo(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = Yo(this.certifications.describe(e));
+		let { participant: n, name: r } = e, i = Zo(this.certifications.describe(e));
 		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
-		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(Xo(e))) return this.stopWaiting(n), !0;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(Qo(e))) return this.stopWaiting(n), !0;
 		if (this.certifications.isUnverified(e)) {
 			let e = this.unverifiedSince.get(n) ?? performance.now();
-			if (this.unverifiedSince.set(n, e), performance.now() - e < Jo) return !1;
+			if (this.unverifiedSince.set(n, e), performance.now() - e < Xo) return !1;
 		}
-		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), qo)), this.hooks.sendConsent.askToAdd(Xo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), Yo)), this.hooks.sendConsent.askToAdd(Qo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
 		return this.waiting.has(e) || this.unverifiedSince.has(e);
@@ -4571,20 +4587,20 @@ var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = 
 		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => Yo(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => Zo(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => Yo(e) === "uncertified").map(Xo).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => Zo(e) === "uncertified").map(Qo).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
 		return this.hooks.withEpoch(async ({ members: r, mls: a }) => {
 			let o = [...r.values()].find((t) => t.participant === e && t.connector?.admittedBy === this.self), s = o && this.certifications.findProof(o);
 			if (!s) throw new i("connector_uncertified");
-			return Io(s, t, n, (e) => a.sign(e));
+			return Ro(s, t, n, (e) => a.sign(e));
 		});
 	}
 	close() {
@@ -4594,7 +4610,7 @@ var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = 
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, Qo = 3, $o = 10, es = 3, ts = 30, ns = class {
+}, es = 3, ts = 10, ns = 3, rs = 30, is = class {
 	history = [];
 	undecryptable = [];
 	observe(e, t) {
@@ -4603,11 +4619,11 @@ var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = 
 			owner: t
 		})));
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
-			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && rs(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i(ts, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
-			return a && !this.undecryptable.some((t) => rs(t, e.owner)) && this.undecryptable.push(e.owner), [
-				["tampered", e.report.forged > 0 && r("forged") >= Qo],
-				["replayed", e.report.replayed > 0 && r("replayed") >= $o],
-				["swapped", i(es, (t) => as(t) && t.report.origin?.participant === e.report.origin?.participant)],
+			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && as(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i(rs, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
+			return a && !this.undecryptable.some((t) => as(t, e.owner)) && this.undecryptable.push(e.owner), [
+				["tampered", e.report.forged > 0 && r("forged") >= es],
+				["replayed", e.report.replayed > 0 && r("replayed") >= ts],
+				["swapped", i(ns, (t) => ss(t) && t.report.origin?.participant === e.report.origin?.participant)],
 				["undecryptable", a]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
@@ -4616,31 +4632,31 @@ var Lo = 5e3, Ro = 6e4, zo = 6e4, Bo = 1e3, Vo = 15e3, Ho = 3e4, Uo = 3e3, Wo = 
 		});
 	}
 	listDroppedSlots() {
-		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(is).map((e) => e.report.mid));
+		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(os).map((e) => e.report.mid));
 		return e.filter((e) => t.length > 0 && t.every((t) => t.includes(e)));
 	}
 	takeRecovered() {
 		let e = this.undecryptable;
-		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => rs(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
+		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => as(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
 	}
-}, rs = (e, t) => e.participant === t.participant && e.source === t.source, is = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
-function as({ report: { origin: e }, owner: t }) {
-	return e !== null && !rs(e, t);
+}, as = (e, t) => e.participant === t.participant && e.source === t.source, os = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
+function ss({ report: { origin: e }, owner: t }) {
+	return e !== null && !as(e, t);
 }
 // src/lib/account/device.ts
-var { subtle: os } = crypto;
-async function ss() {
+var { subtle: cs } = crypto;
+async function ls() {
 	try {
-		return await cs(await os.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await us(await cs.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return cs(await os.generateKey({
+		return us(await cs.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function cs({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await os.exportKey("jwk", t);
+async function us({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await cs.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -4655,78 +4671,78 @@ async function cs({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function ls({ key: e }, t) {
-	return new Uint8Array(await os.sign(e.algorithm.name === "ECDSA" ? {
+async function ds({ key: e }, t) {
+	return new Uint8Array(await cs.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function us(e, t) {
-	return ls(e, h(m("sotto kms 1 client"), g(0, 1), t));
+function fs(e, t) {
+	return ds(e, _(g("sotto kms 1 client"), v(0, 1), t));
 }
-async function ds(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function ps(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: fs(),
+		jti: ms(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = y(await ee(m(r)))), i && (o.nonce = i);
+	r && (o.ath = x(await te(g(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => y(m(JSON.stringify(e)))).join(".");
-	return `${s}.${y(await ls(e, m(s)))}`;
+	}, o].map((e) => x(g(JSON.stringify(e)))).join(".");
+	return `${s}.${x(await ds(e, g(s)))}`;
 }
-function fs() {
-	return y(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+function ms() {
+	return x(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function ps(e) {
+async function hs(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await os.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => os.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await cs.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => cs.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return cs({
-		privateKey: await os.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return us({
+		privateKey: await cs.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: ms } = crypto, hs = ({ room: e, participant: t, signatureKey: n }) => h(m("sotto e2ee 1 leaf"), g(0, 1), _(m(e)), _(m(t)), _(n));
-async function gs(e, t, n) {
+var { subtle: gs } = crypto, _s = ({ room: e, participant: t, signatureKey: n }) => _(g("sotto e2ee 1 leaf"), v(0, 1), y(g(e)), y(g(t)), y(n));
+async function vs(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: y(await ls(e, hs(n)))
+		signature: x(await ds(e, _s(n)))
 	};
 }
-async function _s(e, t, n) {
+async function ys(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await vs(r, n), s = ys(i);
-		if (!o || o.jkt !== y(await ee(m(JSON.stringify(s))))) return null;
+		let { attestation: r, key: i, signature: a } = e, o = await bs(r, n), s = xs(i);
+		if (!o || o.jkt !== x(await te(g(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await ms.importKey("jwk", s, c, !1, ["verify"]);
-		return await ms.verify(c, l, b(a), hs(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await gs.importKey("jwk", s, c, !1, ["verify"]);
+		return await gs.verify(c, l, S(a), _s(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function vs(e, t) {
+async function bs(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await ms.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await ms.verify("Ed25519", t, b(i), m(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(b(r)));
+		let t = await gs.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await gs.verify("Ed25519", t, S(i), g(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(S(r)));
 	}
 	return null;
 }
-function ys(e) {
+function xs(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -4739,7 +4755,7 @@ function ys(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var bs = 6e4, xs = 2e3, Ss = 6e4, Cs = 864e5, ws = class {
+var Ss = 6e4, Cs = 2e3, ws = 6e4, Ts = 864e5, Es = class {
 	service = null;
 	provider;
 	room;
@@ -4750,7 +4766,7 @@ var bs = 6e4, xs = 2e3, Ss = 6e4, Cs = 864e5, ws = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = xs;
+	retryMs = Cs;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -4761,16 +4777,16 @@ var bs = 6e4, xs = 2e3, Ss = 6e4, Cs = 864e5, ws = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: _t(e.credential).participant
+			participant: vt(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = pt(r).identity;
+			let t = mt(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && v(a.leaf.signatureKey, i) && v(a.credential, r) || (a = {
+			a && b(a.leaf.signatureKey, i) && b(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -4796,7 +4812,7 @@ var bs = 6e4, xs = 2e3, Ss = 6e4, Cs = 864e5, ws = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Cs);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Ts);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -4805,10 +4821,10 @@ var bs = 6e4, xs = 2e3, Ss = 6e4, Cs = 864e5, ws = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = xs;
+				this.retryMs = Cs;
 			} catch (e) {
 				let { code: t } = a(e);
-				w("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+				T("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
 			}
 			this.running = !1, this.changed();
 		}
@@ -4816,18 +4832,18 @@ var bs = 6e4, xs = 2e3, Ss = 6e4, Cs = 864e5, ws = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Ss);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, ws);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - bs), i = await _s(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await _s(t, e, r.keys));
+		let r = await this.issuerSince(n - Ss), i = await ys(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await ys(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: ht(i.name),
+			name: gt(i.name),
 			email: i.email,
 			organization: i.org,
 			...i.sub && { account: `${i.sub}@${i.org}` }
@@ -4843,7 +4859,7 @@ var bs = 6e4, xs = 2e3, Ss = 6e4, Cs = 864e5, ws = class {
 		}
 		return this.issuer;
 	}
-}, Ts = class {
+}, Ds = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -4852,8 +4868,8 @@ var bs = 6e4, xs = 2e3, Ss = 6e4, Cs = 864e5, ws = class {
 			number: e,
 			members: r
 		}), {
-			added: Es(r, n),
-			removed: Es(n, r)
+			added: Os(r, n),
+			removed: Os(n, r)
 		};
 	}
 	invite(e) {
@@ -4873,9 +4889,9 @@ var bs = 6e4, xs = 2e3, Ss = 6e4, Cs = 864e5, ws = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, Es = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function Ds(e, t, n = !1) {
-	let r = t.connector && !Lt(t) && {
+}, Os = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function ks(e, t, n = !1) {
+	let r = t.connector && !Rt(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
 	};
@@ -4888,23 +4904,23 @@ function Ds(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var Os = 32, ks = m("sottovl2"), As = 32, js = 16, Ms = 12, Ns = 16384, Ps = (e) => /^vl_[\w-]{43}$/.test(e), Fs = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function Is(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ms));
-	return h(r, new Uint8Array(await crypto.subtle.encrypt({
+var As = 32, js = g("sottovl2"), Ms = 32, Ns = 16, Ps = 12, Fs = 16384, Is = (e) => /^vl_[\w-]{43}$/.test(e), Ls = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function Rs(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ps));
+	return _(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function Ls(e, t, n) {
+async function zs(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, Ms),
+		iv: n.slice(0, Ps),
 		additionalData: t
-	}, e, n.slice(Ms)));
+	}, e, n.slice(Ps)));
 }
-var Rs = class e {
+var Bs = class e {
 	token;
 	id;
 	room;
@@ -4913,30 +4929,30 @@ var Rs = class e {
 		this.room = e, this.token = t, this.id = n, this.wrappingKey = r;
 	}
 	static async parse(t, n) {
-		let r = b(n);
-		return r.length === 48 ? e.import("", r) : (await zs.parse(t, n)).access;
+		let r = S(n);
+		return r.length === 48 ? e.import("", r) : (await Vs.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${y(n.slice(0, As))}`, i = `vl_${y(new Uint8Array(await crypto.subtle.digest("SHA-256", m(r))))}`;
-		return new e(t, r, i, await Fs(n.slice(As)));
+		let r = `vl1.${x(n.slice(0, Ms))}`, i = `vl_${x(new Uint8Array(await crypto.subtle.digest("SHA-256", g(r))))}`;
+		return new e(t, r, i, await Ls(n.slice(Ms)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = Ns, i = h(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
-			r -= m(t).length;
-			let n = m(r < 0 ? "" : t);
+		let r = Fs, i = _(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+			r -= g(t).length;
+			let n = g(r < 0 ? "" : t);
 			return [
-				g(e, 2),
-				g(n.length, 2),
+				v(e, 2),
+				v(n.length, 2),
 				n
 			];
 		}));
 		t.fill(0);
-		let a = await Is(this.wrappingKey, this.bindEpoch(e), i);
-		return i.fill(0), y(h(g(e, 4), a));
+		let a = await Rs(this.wrappingKey, this.bindEpoch(e), i);
+		return i.fill(0), x(_(v(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = Bs(e), n = await Ls(this.wrappingKey, this.bindEpoch(t), b(e).slice(4)), r = new C(n), i = r.take(js), a = /* @__PURE__ */ new Map();
-		for (; r.left > 0;) a.set(r.integer(2), ht(new TextDecoder().decode(r.bytes16())));
+		let t = Hs(e), n = await zs(this.wrappingKey, this.bindEpoch(t), S(e).slice(4)), r = new w(n), i = r.take(Ns), a = /* @__PURE__ */ new Map();
+		for (; r.left > 0;) a.set(r.integer(2), gt(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
 			baseKey: i,
@@ -4944,9 +4960,9 @@ var Rs = class e {
 		};
 	}
 	bindEpoch(e) {
-		return h(g(e, 4), m(this.id), m(this.room));
+		return _(v(e, 4), g(this.id), g(this.room));
 	}
-}, zs = class e {
+}, Vs = class e {
 	text;
 	access;
 	keyV2;
@@ -4957,44 +4973,44 @@ var Rs = class e {
 		return this.access.id;
 	}
 	static generate(t, n = 2) {
-		let r = crypto.getRandomValues(new Uint8Array(Os));
-		return n === 2 && r.set(ks), e.parse(t, y(r));
+		let r = crypto.getRandomValues(new Uint8Array(As));
+		return n === 2 && r.set(js), e.parse(t, x(r));
 	}
 	static async parse(t, n) {
-		let r = b(n);
-		if (r.length !== Os || y(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		let r = S(n);
+		if (r.length !== As || x(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
-			salt: m(t),
-			info: m(e)
-		}, i, 8 * n)), o = ks.every((e, t) => r[t] === e), s = h(await a("sotto viewer link 1 token", As), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", js));
-		return new e(n, await Rs.import(o ? "" : t, s), o ? y(s) : "");
+			salt: g(t),
+			info: g(e)
+		}, i, 8 * n)), o = js.every((e, t) => r[t] === e), s = _(await a("sotto viewer link 1 token", Ms), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Ns));
+		return new e(n, await Bs.import(o ? "" : t, s), o ? x(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, y(await Ls(await Fs(n), /* @__PURE__ */ new Uint8Array(), b(r))));
+		return e.parse(t, x(await zs(await Ls(n), /* @__PURE__ */ new Uint8Array(), S(r))));
 	}
 	async seal(e) {
-		return y(await Is(await Fs(e), /* @__PURE__ */ new Uint8Array(), b(this.text)));
+		return x(await Rs(await Ls(e), /* @__PURE__ */ new Uint8Array(), S(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, Bs = (e) => new C(b(e)).integer(4), Vs = ({ participant: e, connector: t }) => t?.kind === "viewers" || Ps(e), Hs = (e) => vt(e, "viewers") || ["recorder", "viewers"].includes(yt(e).connector?.kind ?? "");
-async function Us(e, t, n, r, i) {
+}, Hs = (e) => new w(S(e)).integer(4), Us = ({ participant: e, connector: t }) => t?.kind === "viewers" || Is(e), Ws = (e) => yt(e, "viewers") || ["recorder", "viewers"].includes(bt(e).connector?.kind ?? "");
+async function Gs(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
-		member: yt(e)
+		member: bt(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(Hs)) return { active: !1 };
+	if (!o.every(Ws)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
 		keptLeaf: s.index
 	};
-	let c = await e.newApplicant(async () => m(JSON.stringify({
+	let c = await e.newApplicant(async () => g(JSON.stringify({
 		participant: i,
 		name: "Viewers",
 		connector: "viewers",
@@ -5004,22 +5020,22 @@ async function Us(e, t, n, r, i) {
 		active: !0,
 		added: {
 			keyPackage: c.keyPackage,
-			member: yt(await e.inspect(c.keyPackage))
+			member: bt(await e.inspect(c.keyPackage))
 		}
 	};
 }
-function Ws(e) {
-	let t = e.filter(Vs);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => Ps(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function Ks(e) {
+	let t = e.filter(Us);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => Is(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/lib/e2ee/membership.ts
-var Gs = 4096, P = class extends Error {
+var qs = 4096, P = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Ks = class {
+}, Js = class {
 	mls;
 	room;
 	self;
@@ -5038,19 +5054,19 @@ var Gs = 4096, P = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => gt(this.self, await this.hooks.prove(e)))), y(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => _t(this.self, await this.hooks.prove(e)))), x(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
-		let n = e.create ? await this.applicant?.createGroup(dt({
+		let n = e.create ? await this.applicant?.createGroup(ft({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
 		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new P("handshake", "the task does not fit the group");
-		let r = Js(n), i = await Us(this.mls, n, e, this.self.participant, t);
+		let r = Xs(n), i = await Gs(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => Vs(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => b(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => Us(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => S(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -5062,23 +5078,23 @@ var Gs = 4096, P = class extends Error {
 		}).finally(() => e.create && n.erase());
 		this.pending?.next.erase(), this.pending = d;
 		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
-		for (let e of f) this.signatureKeys.set(_t(e.credential).participant, e.signatureKey);
+		for (let e of f) this.signatureKeys.set(vt(e.credential).participant, e.signatureKey);
 		return {
 			...d,
-			invited: f.map(yt),
+			invited: f.map(bt),
 			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
 		};
 	}
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && y(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (n && x(n.commit) === t) return this.pending = null, this.enter(e, n.next);
 		if (!this.entered) throw new P("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(b(t)));
+		return this.enter(e, await this.entered.mls.process(S(t)));
 	}
 	async applyWelcome(e, t) {
 		if (this.checkOrder(e), !this.applicant) throw new P("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(b(t)));
+		return this.enter(e, await this.applicant.join(S(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant?.erase(), this.applicant = this.entered = this.pending = null;
@@ -5088,15 +5104,15 @@ var Gs = 4096, P = class extends Error {
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(b(t)), i = yt(r);
-			return Vs(i) || n && !Hs(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			let r = await this.mls.inspect(S(t)), i = bt(r);
+			return Us(i) || n && !Ws(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let { participant: n } = _t(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !Ps(n) && !v(r, t);
+		let { participant: n } = vt(e), r = this.signatureKeys.get(n);
+		return r !== void 0 && !Is(n) && !b(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -5106,23 +5122,23 @@ var Gs = 4096, P = class extends Error {
 		}
 	}
 	checkAndEnter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = ft(t.groupId);
-		if (Nt(r, this.hooks.pin())) throw new P("downgrade", "the group is weaker than the meeting requires");
+		let { room: n, pin: r, epochOffset: i } = pt(t.groupId);
+		if (Pt(r, this.hooks.pin())) throw new P("downgrade", "the group is weaker than the meeting requires");
 		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new P("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new P("impostor", "a participant has another signature key", _t(a.credential).name);
+		if (a) throw new P("impostor", "a participant has another signature key", vt(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: Js(t)
+			members: Xs(t)
 		};
-		if (qs(this.entered, o, r), !Ws([...o.members.values()])) throw new P("connector", "the leaf of a viewer link is invalid");
+		if (Ys(this.entered, o, r), !Ks([...o.members.values()])) throw new P("connector", "the leaf of a viewer link is invalid");
 		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new P("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(_t(e.credential).participant, e.signatureKey);
+		for (let e of t.leaves) this.signatureKeys.set(vt(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function qs(e, { mls: t, members: n }, r) {
+function Ys(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
@@ -5131,21 +5147,21 @@ function qs(e, { mls: t, members: n }, r) {
 		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new P("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function Js({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, yt(e)]));
+function Xs({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, bt(e)]));
 	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new P("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Gs)) throw new P("handshake", "the group is too large");
+	if (e.some((e) => e.index >= qs)) throw new P("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var Ys = "sotto.v1", Xs = {
+var Zs = "sotto.v1", Qs = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Zs = {
+}, $s = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -5155,7 +5171,7 @@ var Ys = "sotto.v1", Xs = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Qs = 4096, $s = class {
+}, ec = 4096, tc = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -5182,7 +5198,7 @@ var Ys = "sotto.v1", Xs = {
 		return n && {
 			...e,
 			text: n.text,
-			name: ht(String(n.name ?? ""))
+			name: gt(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -5225,8 +5241,8 @@ var Ys = "sotto.v1", Xs = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (m(t).length > Xs.chatBytes) throw new i("too_large");
-		if (mt(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
+		if (g(t).length > Qs.chatBytes) throw new i("too_large");
+		if (ht(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -5245,12 +5261,12 @@ var Ys = "sotto.v1", Xs = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Qs && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > ec && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: mt(o.slice(0, Xs.chatBytes))
+			text: ht(o.slice(0, Qs.chatBytes))
 		});
 	}
-}, ec = 15e3, tc = 2e3, nc = .25, rc = ({ connector: e }) => e?.kind !== "viewers", ic = class {
+}, nc = 15e3, rc = 2e3, ic = .25, ac = ({ connector: e }) => e?.kind !== "viewers", oc = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -5285,28 +5301,28 @@ var Ys = "sotto.v1", Xs = {
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!rc(e)) return "here";
+		if (!ac(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= ec ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= nc ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > ec ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > nc ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= ec;
+		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= nc;
 	}
 	chargeGrace(e) {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), !(t <= 0)) {
 			this.chargedAt = e;
-			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, ec) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, tc) * (this.isBusy ? nc : 1));
+			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, nc) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, rc) * (this.isBusy ? ic : 1));
 		}
 	}
-}, ac = class {
+}, sc = class {
 	messages;
 	send;
 	state;
@@ -5335,7 +5351,7 @@ var Ys = "sotto.v1", Xs = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => w("message dropped", String(e)));
+		}).catch((e) => T("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -5372,7 +5388,7 @@ var Ys = "sotto.v1", Xs = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, oc = 5e3, sc = 1e3, cc = class {
+}, cc = 5e3, lc = 1e3, uc = class {
 	frames;
 	consent;
 	changed;
@@ -5397,7 +5413,7 @@ var Ys = "sotto.v1", Xs = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), sc))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), lc))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -5406,7 +5422,7 @@ var Ys = "sotto.v1", Xs = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, oc);
+		}, cc);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -5425,7 +5441,7 @@ var Ys = "sotto.v1", Xs = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, lc = 75e3, uc = /* @__PURE__ */ new Uint8Array(), dc = (e) => e.exportSecret("sotto viewer link 1", uc, 16), fc = (e) => [...e?.members.values() ?? []].find(Vs)?.participant, pc = class {
+}, dc = 75e3, fc = /* @__PURE__ */ new Uint8Array(), pc = (e) => e.exportSecret("sotto viewer link 1", fc, 16), mc = (e) => [...e?.members.values() ?? []].find(Us)?.participant, hc = class {
 	room;
 	version;
 	hooks;
@@ -5445,39 +5461,39 @@ var Ys = "sotto.v1", Xs = {
 	obtainPath() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = fc(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = mc(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && fc(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && mc(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new i("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && Ps(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && Is(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
-		let { secret: n } = this, r = t.leaves.map((e) => [e.index, yt(e)]);
+		let { secret: n } = this, r = t.leaves.map((e) => [e.index, bt(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !Vs(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !Us(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.access.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", uc, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", fc, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await dc(t))
+			linkSecret: await n.seal(await pc(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = fc(e);
+		let r = mc(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + lc), r === void 0 || this.revoked.has(r)) return;
-			let i = await zs.open(this.room, await dc(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + dc), r === void 0 || this.revoked.has(r)) return;
+			let i = await Vs.open(this.room, await pc(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -5489,28 +5505,28 @@ var Ys = "sotto.v1", Xs = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await zs.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + lc, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await Vs.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + dc, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + lc)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), lc);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + dc)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), dc);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && fc(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), fc(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(Hs) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
+		let { hooks: e } = this, t = () => this.heldId !== "" && mc(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), mc(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(Ws) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new i("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await zs.generate(this.room, this.version);
-		fc(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + lc, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await Vs.generate(this.room, this.version);
+		mc(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + dc, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (a(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -5519,16 +5535,16 @@ var Ys = "sotto.v1", Xs = {
 		if (e === "zero-trust") throw new i("viewer_link_zero_trust");
 		if (t === "fallback") throw new i("viewer_link_unencrypted");
 		if (!n) throw new i("viewer_link_pending");
-		if (!n.mls.leaves.every(Hs)) throw new i("viewer_link_outdated");
+		if (!n.mls.leaves.every(Ws)) throw new i("viewer_link_outdated");
 	}
-}, mc = 6e4, hc = 15e3, gc = 5e3, _c = 1e3, vc = [
+}, gc = 6e4, _c = 15e3, vc = 5e3, yc = 1e3, bc = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], yc = /* @__PURE__ */ new Uint8Array(), bc = (e) => e.exportSecret("sotto chat history 1", yc, 16), xc = class {
+], xc = /* @__PURE__ */ new Uint8Array(), Sc = (e) => e.exportSecret("sotto chat history 1", xc, 16), Cc = class {
 	frames;
 	text;
 	consent;
@@ -5542,13 +5558,13 @@ var Ys = "sotto.v1", Xs = {
 	transitions;
 	identities;
 	alarmReporter;
-	chatKeys = new Mi();
-	rosterWatch = new ic();
-	keyHolders = new Ts();
+	chatKeys = new Pi();
+	rosterWatch = new oc();
+	keyHolders = new Ds();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
-	frameWatch = new ns();
+	frameWatch = new is();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -5558,11 +5574,11 @@ var Ys = "sotto.v1", Xs = {
 	closed = !1;
 	constructor(e, t, n, r) {
 		let { room: i, participant: a, roster: o } = n;
-		this.store = t, this.hooks = r, this.alarmReporter = new Tn(r.request), this.consent = new et(a, "recorder"), this.streaming = new et(a, "streaming"), this.telephones = new nt(a), this.frames = e.createFrames({
+		this.store = t, this.hooks = r, this.alarmReporter = new En(r.request), this.consent = new tt(a, "recorder"), this.streaming = new tt(a, "streaming"), this.telephones = new rt(a), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			unencryptable: r.unencryptable,
 			failed: r.failed
-		}), this.transitions = new cc(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new ws(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new Zo(i, a, {
+		}), this.transitions = new uc(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Es(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new $o(i, a, {
 			identity: r.identity,
 			sendConsent: r.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -5572,7 +5588,7 @@ var Ys = "sotto.v1", Xs = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new Ks(e.mls, i, {
+		}), this.membership = new Js(e.mls, i, {
 			participant: a,
 			name: o.find((e) => e.id === a)?.name ?? ""
 		}, {
@@ -5587,25 +5603,25 @@ var Ys = "sotto.v1", Xs = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new pc(n, {
+		}), this.viewerLinks = new hc(n, {
 			request: r.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let s = new $s(this.chatKeys, {
+		let s = new tc(this.chatKeys, {
 			sendEpoch: (e) => this.chatEpoch(e === "whiteboard" && t.get().encryption.policy !== "off"),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new ac(s, r.request, () => t.get());
+		this.text = new sc(s, r.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), _c), this.noteRoster(), this.enqueue(() => this.follow(e));
+		this.rosterTimer = setInterval(() => this.checkRoster(), yc), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && yn(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && bn(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -5635,7 +5651,7 @@ var Ys = "sotto.v1", Xs = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), gc);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), vc);
 				return;
 		}
 	}
@@ -5646,7 +5662,7 @@ var Ys = "sotto.v1", Xs = {
 			if (r.pending.some(({ topic: e }) => e === "uncertified")) throw new i("e2ee_consent");
 			return {
 				epoch: t.number,
-				key: await t.mls.exportSecret("sotto application 1", m(e), 32)
+				key: await t.mls.exportSecret("sotto application 1", g(e), 32)
 			};
 		});
 	}
@@ -5674,7 +5690,7 @@ var Ys = "sotto.v1", Xs = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
-			w("e2ee failed", String(e)), this.alarm(e instanceof P ? {
+			T("e2ee failed", String(e)), this.alarm(e instanceof P ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -5686,16 +5702,16 @@ var Ys = "sotto.v1", Xs = {
 		});
 	}
 	send(e) {
-		e.catch((e) => w("e2ee request refused", a(e).code));
+		e.catch((e) => T("e2ee request refused", a(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(Ft(e)), e.epoch < (this.state?.epoch ?? 0)) throw new P("rollback", `the state names epoch ${e.epoch}`);
-		(Nt(Ft(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
+		if (await this.raisePin(It(e)), e.epoch < (this.state?.epoch ?? 0)) throw new P("rollback", `the state names epoch ${e.epoch}`);
+		(Pt(It(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: Sc(e)
+			fallback: wc(e)
 		} : {
 			...e,
 			policy: "required",
@@ -5709,7 +5725,7 @@ var Ys = "sotto.v1", Xs = {
 		this.checkRoster(), await t;
 	}
 	async raisePin(e) {
-		Nt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+		Pt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
@@ -5729,12 +5745,12 @@ var Ys = "sotto.v1", Xs = {
 		let { commit: t, welcome: n, next: r, refused: i, invited: a } = await this.membership.commit(e, this.viewerLinks.heldId);
 		this.logChanges(this.keyHolders.invite(a), []);
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
-			commit: y(t),
-			welcome: n ? y(n) : "",
-			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await bc(r)) : ""
+			commit: x(t),
+			welcome: n ? x(n) : "",
+			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Sc(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = mc - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = gc - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -5762,19 +5778,19 @@ var Ys = "sotto.v1", Xs = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", yc, 16)), n && await this.chatKeys.unwrap(await bc(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", xc, 16)), n && await this.chatKeys.unwrap(await Sc(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.hooks.entered?.(a, (e) => this.alarm(e)), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", yc, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", xc, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
-		}), w("e2ee epoch", e), await this.transitions.entered(e);
+		}), T("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => Ds("removed", e)), ...e.map((e) => Ds("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => ks("removed", e)), ...e.map((e) => ks("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch(e) {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -5787,7 +5803,7 @@ var Ys = "sotto.v1", Xs = {
 		return r.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + hc;
+		let t = performance.now() + _c;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -5850,7 +5866,7 @@ var Ys = "sotto.v1", Xs = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.lastEpoch,
 			...t !== "fallback" && { causes: [] },
-			code: e ? bt(e.mls.authenticator) : "",
+			code: e ? xt(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -5858,7 +5874,7 @@ var Ys = "sotto.v1", Xs = {
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		w("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
+		T("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -5867,49 +5883,49 @@ var Ys = "sotto.v1", Xs = {
 		});
 	}
 };
-function Sc({ fallback: e }) {
+function wc({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: vc.find((t) => t === e?.kind) ?? "policy",
+		kind: bc.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/lib/e2ee/sframe/worker.ts?worker&inline
-var Cc = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", wc = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Cc], { type: "text/javascript;charset=utf-8" });
-function Tc(e) {
+var Tc = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", Ec = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Tc], { type: "text/javascript;charset=utf-8" });
+function Dc(e) {
 	let t;
 	try {
-		if (t = wc && (self.URL || self.webkitURL).createObjectURL(wc), !t) throw "";
+		if (t = Ec && (self.URL || self.webkitURL).createObjectURL(Ec), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Cc), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Tc), { name: e?.name });
 	}
 }
 // src/lib/e2ee/transform.ts
-var Ec = 1e4, Dc = { encodedInsertableStreams: !0 };
-function Oc(e) {
-	return new Ac(e);
+var Oc = 1e4, kc = { encodedInsertableStreams: !0 };
+function Ac(e) {
+	return new Mc(e);
 }
-async function kc() {
+async function jc() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new Tc();
+		e = new Dc();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), Ec), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), Oc), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var Ac = class {
+var Mc = class {
 	hooks;
-	worker = new Tc();
+	worker = new Dc();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -5975,13 +5991,13 @@ var Ac = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && jc(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && Nc(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function jc(e) {
+async function Nc(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -6025,12 +6041,12 @@ function L(e, t) {
 	};
 }
 function R(e, t) {
-	return Nc(e, t, (e, t) => t);
+	return Fc(e, t, (e, t) => t);
 }
-function Mc(e, t) {
+function Pc(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function Nc(e, t, n) {
+function Fc(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -6042,10 +6058,10 @@ function Nc(e, t, n) {
 		}
 	};
 }
-function Pc(e) {
+function Ic(e) {
 	return () => [e, 0];
 }
-function Fc() {
+function Lc() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -6070,35 +6086,35 @@ function V(e, t) {
 		return [i, a];
 	};
 }
-function Ic(e) {
+function Rc(e) {
 	return (t) => V(e, (e) => e)(t);
 }
-var Lc = [0, () => {}], Rc = (e) => [1, (t, n) => {
+var zc = [0, () => {}], Bc = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], zc = (e, t) => {
+}], Vc = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, Bc = (e) => [2, (t, n) => {
+}, Hc = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], Vc = (e, t) => {
+}], Uc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, Hc = (e) => [4, (t, n) => {
+}, Wc = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], Uc = (e, t) => {
+}], Gc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, Wc = (e) => [8, (t, n) => {
+}, Kc = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], Gc = (e, t) => {
+}], qc = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -6106,12 +6122,12 @@ var Lc = [0, () => {}], Rc = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = Kc(e.length);
+	let [t, n] = Jc(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function Kc(e) {
+function Jc(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -6123,35 +6139,35 @@ function Kc(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new k("Length too large to encode (max is 2^30 - 1)");
+	throw new mi("Length too large to encode (max is 2^30 - 1)");
 }
-function qc(e, t = 0) {
-	if (t >= e.length) throw new k("Offset beyond buffer");
+function Yc(e, t = 0) {
+	if (t >= e.length) throw new mi("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new k("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new mi("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new k("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new mi("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new k("8-byte length not supported in this implementation");
+	throw new mi("8-byte length not supported in this implementation");
 }
 var U = (e, t) => {
-	if (t >= e.length) throw new k("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = qc(e, t), i = r + n;
-	if (t + i > e.length) throw new k("Data length exceeds buffer");
+	if (t >= e.length) throw new mi("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = Yc(e, t), i = r + n;
+	if (t + i > e.length) throw new mi("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function W(e) {
@@ -6163,7 +6179,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = Kc(n);
+		let [i, a] = Jc(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -6183,42 +6199,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function Jc(e) {
-	return V([W(V([B(H, ai), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+function Xc(e) {
+	return V([W(V([B(H, oi), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function Yc(e) {
-	return F(G(I([F(U, ii), e], (e, t) => [e, t])), (e) => {
+function Zc(e) {
+	return F(G(I([F(U, ai), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Xc(e, t) {
+function Qc(e, t) {
 	return B(W(V([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function Zc(e, t) {
+function $c(e, t) {
 	return F(G(I([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Qc(e) {
-	return B(W(V([Wc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function el(e) {
+	return B(W(V([Kc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function $c(e) {
-	return F(G(I([Gc, e], (e, t) => [e, t])), (e) => new Map(e));
+function tl(e) {
+	return F(G(I([qc, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function el(e, t, n) {
-	return n.digest(tl(e, t));
+function nl(e, t, n) {
+	return n.digest(rl(e, t));
 }
-function tl(e, t) {
+function rl(e, t) {
 	let n = new TextEncoder().encode(e);
-	return z(Ic([H, H]))([n, t]);
+	return z(Rc([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function nl(e) {
+function il(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -6231,9 +6247,9 @@ function nl(e) {
 		}];
 	};
 }
-function rl(e) {
+function al(e) {
 	return (t, n) => {
-		if (zc(t, n)?.[0] == 1) {
+		if (Vc(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -6241,29 +6257,29 @@ function rl(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function il(e) {
-	return (t) => Object.values(e).includes(t) ? al(e)[t] : void 0;
+function ol(e) {
+	return (t) => Object.values(e).includes(t) ? sl(e)[t] : void 0;
 }
-function al(e) {
+function sl(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function ol(e) {
+function cl(e) {
 	return (t) => {
-		let n = il(e)(t);
+		let n = ol(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function sl(e) {
+function ll(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var cl = {
+var ul = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -6283,219 +6299,219 @@ var cl = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, ll = B(Bc, sl(cl)), ul = L(Vc, ol(cl)), dl = {
+}, dl = B(Hc, ll(ul)), fl = L(Uc, cl(ul)), pl = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, fl = B(Bc, (e) => dl[e]), pl = L(Vc, il(dl));
+}, ml = B(Hc, (e) => pl[e]), hl = L(Uc, ol(pl));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function ml(e, t) {
+function gl(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var hl = (e) => typeof e == "number" ? Bc(e) : fl(e), gl = Mc(pl, Vc), _l = V([hl, H], (e) => [e.extensionType, e.extensionData]), vl = I([gl, U], (e, t) => ({
+var _l = (e) => typeof e == "number" ? Hc(e) : ml(e), vl = Pc(hl, Uc), yl = V([_l, H], (e) => [e.extensionType, e.extensionData]), bl = I([vl, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function yl(e, t) {
-	return e.filter((e) => !bl(e.extensionType)).every((e) => t.extensions.includes(xl(e.extensionType)));
+function xl(e, t) {
+	return e.filter((e) => !Sl(e.extensionType)).every((e) => t.extensions.includes(Cl(e.extensionType)));
 }
-function bl(e) {
+function Sl(e) {
 	return typeof e != "number";
 }
-function xl(e) {
-	return typeof e == "number" ? e : dl[e];
+function Cl(e) {
+	return typeof e == "number" ? e : pl[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function Sl(e, t, n, r) {
-	return r.sign(e, z(Ic([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function wl(e, t, n, r) {
+	return r.sign(e, z(Rc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function Cl(e, t, n, r, i) {
-	return i.verify(e, z(Ic([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function Tl(e, t, n, r, i) {
+	return i.verify(e, z(Rc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var wl = { mls10: 1 }, Tl = B(Bc, (e) => wl[e]), El = L(Vc, il(wl)), Dl = {
+var El = { mls10: 1 }, Dl = B(Hc, (e) => El[e]), Ol = L(Uc, ol(El)), kl = {
 	basic: 1,
 	x509: 2
-}, Ol = B(Bc, sl(Dl)), kl = L(Vc, ol(Dl)), Al = V([
-	W(Tl),
-	W(ll),
-	W(Bc),
-	W(Bc),
-	W(Ol)
+}, Al = B(Hc, ll(kl)), jl = L(Uc, cl(kl)), Ml = V([
+	W(Dl),
+	W(dl),
+	W(Hc),
+	W(Hc),
+	W(Al)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), jl = I([
-	G(El),
-	G(ul),
-	G(Vc),
-	G(Vc),
-	G(kl)
+]), Nl = I([
+	G(Ol),
+	G(fl),
+	G(Uc),
+	G(Uc),
+	G(jl)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), Ml = V([Ol, H], (e) => [e.credentialType, e.identity]), Nl = V([Ol, W(H)], (e) => [e.credentialType, e.certificates]), Pl = V([Ol, H], (e) => [e.credentialType, e.data]), Fl = (e) => {
+})), Pl = V([Al, H], (e) => [e.credentialType, e.identity]), Fl = V([Al, W(H)], (e) => [e.credentialType, e.certificates]), Il = V([Al, H], (e) => [e.credentialType, e.data]), Ll = (e) => {
 	switch (e.credentialType) {
-		case "basic": return Ml(e);
-		case "x509": return Nl(e);
-		default: return Pl(e);
+		case "basic": return Pl(e);
+		case "x509": return Fl(e);
+		default: return Il(e);
 	}
-}, Il = F(U, (e) => ({
+}, Rl = F(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), Ll = F(G(U), (e) => ({
+})), zl = F(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), Rl = R(kl, (e) => {
+})), Bl = R(jl, (e) => {
 	switch (e) {
-		case "basic": return Il;
-		case "x509": return Ll;
+		case "basic": return Rl;
+		case "x509": return zl;
 	}
-}), zl = {
+}), Vl = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, Bl = B(Rc, (e) => zl[e]), Vl = L(zc, il(zl)), Hl = V([Wc, Wc], (e) => [e.notBefore, e.notAfter]), Ul = I([Gc, Gc], (e, t) => ({
+}, Hl = B(Bc, (e) => Vl[e]), Ul = L(Vc, ol(Vl)), Wl = V([Kc, Kc], (e) => [e.notBefore, e.notAfter]), Gl = I([qc, qc], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), Wl = {
+})), Kl = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, Gl = V([
+}, ql = V([
 	H,
 	H,
-	Fl,
-	Al
+	Ll,
+	Ml
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), Kl = I([
+]), Jl = I([
 	U,
 	U,
-	Rl,
-	jl
+	Bl,
+	Nl
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), ql = V([
-	Bl,
+})), Yl = V([
 	Hl,
-	W(_l)
+	Wl,
+	W(yl)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Jl = V([Bl, W(_l)], (e) => [e.leafNodeSource, e.extensions]), Yl = V([
-	Bl,
+]), Xl = V([Hl, W(yl)], (e) => [e.leafNodeSource, e.extensions]), Zl = V([
+	Hl,
 	H,
-	W(_l)
+	W(yl)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), Xl = (e) => {
+]), Ql = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return ql(e);
-		case "update": return Jl(e);
-		case "commit": return Yl(e);
+		case "key_package": return Yl(e);
+		case "update": return Xl(e);
+		case "commit": return Zl(e);
 	}
-}, Zl = I([Ul, G(vl)], (e, t) => ({
+}, $l = I([Gl, G(bl)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Ql = F(G(vl), (e) => ({
+})), eu = F(G(bl), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), $l = I([U, G(vl)], (e, t) => ({
+})), tu = I([U, G(bl)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), eu = R(Vl, (e) => {
+})), nu = R(Ul, (e) => {
 	switch (e) {
-		case "key_package": return Zl;
-		case "update": return Ql;
-		case "commit": return $l;
+		case "key_package": return $l;
+		case "update": return eu;
+		case "commit": return tu;
 	}
-}), tu = V([
-	Jl,
+}), ru = V([
+	Xl,
 	H,
-	Hc
+	Wc
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), nu = V([
-	Yl,
+]), iu = V([
+	Zl,
 	H,
-	Hc
+	Wc
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), ru = (e) => {
+]), au = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return ql(e);
-		case "update": return tu(e);
-		case "commit": return nu(e);
+		case "key_package": return Yl(e);
+		case "update": return ru(e);
+		case "commit": return iu(e);
 	}
-}, iu = I([
-	Ql,
+}, ou = I([
+	eu,
 	U,
-	Uc
+	Gc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), au = I([
-	$l,
+})), su = I([
+	tu,
 	U,
-	Uc
+	Gc
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-R(Vl, (e) => {
+R(Ul, (e) => {
 	switch (e) {
-		case "key_package": return Zl;
-		case "update": return iu;
-		case "commit": return au;
+		case "key_package": return $l;
+		case "update": return ou;
+		case "commit": return su;
 	}
 });
-var ou = V([Gl, ru], (e) => [e, e]), su = V([
-	Gl,
-	Xl,
+var cu = V([ql, au], (e) => [e, e]), lu = V([
+	ql,
+	Ql,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), cu = I([
-	Kl,
-	eu,
+]), uu = I([
+	Jl,
+	nu,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), lu = L(cu, (e) => e.leafNodeSource === "key_package" ? e : void 0), uu = L(cu, (e) => e.leafNodeSource === "commit" ? e : void 0), du = L(cu, (e) => e.leafNodeSource === "update" ? e : void 0);
-function fu(e, t, n) {
+})), du = L(uu, (e) => e.leafNodeSource === "key_package" ? e : void 0), fu = L(uu, (e) => e.leafNodeSource === "commit" ? e : void 0), pu = L(uu, (e) => e.leafNodeSource === "update" ? e : void 0);
+function mu(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -6515,66 +6531,66 @@ function fu(e, t, n) {
 		};
 	}
 }
-async function pu(e, t, n) {
+async function hu(e, t, n) {
 	return {
 		...e,
-		signature: await Sl(t, "LeafNodeTBS", z(ou)(e), n)
+		signature: await wl(t, "LeafNodeTBS", z(cu)(e), n)
 	};
 }
-async function mu(e, t, n) {
+async function gu(e, t, n) {
 	return {
 		...e,
-		signature: await Sl(t, "LeafNodeTBS", z(ou)(e), n)
+		signature: await wl(t, "LeafNodeTBS", z(cu)(e), n)
 	};
 }
-function hu(e, t, n, r) {
-	return Cl(e.signaturePublicKey, "LeafNodeTBS", z(ou)(fu(e, t, n)), e.signature, r);
+function _u(e, t, n, r) {
+	return Tl(e.signaturePublicKey, "LeafNodeTBS", z(cu)(mu(e, t, n)), e.signature, r);
 }
-function gu(e, t) {
-	return Cl(e.signaturePublicKey, "LeafNodeTBS", z(ou)(e), e.signature, t);
+function vu(e, t) {
+	return Tl(e.signaturePublicKey, "LeafNodeTBS", z(cu)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var _u = V([
-	Tl,
-	ll,
+var yu = V([
+	Dl,
+	dl,
 	H,
-	su,
-	W(_l)
+	lu,
+	W(yl)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), vu = I([
-	El,
-	ul,
+]), bu = I([
+	Ol,
+	fl,
 	U,
-	lu,
-	G(vl)
+	du,
+	G(bl)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), yu = V([_u, H], (e) => [e, e.signature]), bu = I([vu, U], (e, t) => ({
+})), xu = V([yu, H], (e) => [e, e.signature]), Su = I([bu, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function xu(e, t, n) {
+async function Cu(e, t, n) {
 	return {
 		...e,
-		signature: await Sl(t, "KeyPackageTBS", z(_u)(e), n)
+		signature: await wl(t, "KeyPackageTBS", z(yu)(e), n)
 	};
 }
-async function Su(e, t) {
-	return Cl(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(_u)(e), e.signature, t);
+async function wu(e, t) {
+	return Tl(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(yu)(e), e.signature, t);
 }
-function Cu(e, t) {
-	return el("MLS 1.0 KeyPackage Reference", z(yu)(e), t);
+function Tu(e, t) {
+	return nl("MLS 1.0 KeyPackage Reference", z(xu)(e), t);
 }
-async function wu(e, t, n, r, i, a, o) {
+async function Eu(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -6589,20 +6605,20 @@ async function wu(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await xu({
+		publicPackage: await Cu({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await mu(u, i.signKey, a.signature),
+			leafNode: await gu(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function Tu(e, t, n, r, i) {
-	return i.expand(e, z(Ic([
-		Bc,
+function Du(e, t, n, r, i) {
+	return i.expand(e, z(Rc([
+		Hc,
 		H,
 		H
 	]))([
@@ -6612,72 +6628,72 @@ function Tu(e, t, n, r, i) {
 	]), r);
 }
 async function K(e, t, n) {
-	return Tu(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return Du(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var Eu = {
+var Ou = {
 	external: 1,
 	resumption: 2
-}, Du = B(Rc, (e) => Eu[e]), Ou = L(zc, il(Eu)), ku = {
+}, ku = B(Bc, (e) => Ou[e]), Au = L(Vc, ol(Ou)), ju = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, Au = B(Rc, (e) => ku[e]), ju = L(zc, il(ku)), Mu = V([Du, H], (e) => [e.psktype, e.pskId]), Nu = V([
-	Du,
-	Au,
+}, Mu = B(Bc, (e) => ju[e]), Nu = L(Vc, ol(ju)), Pu = V([ku, H], (e) => [e.psktype, e.pskId]), Fu = V([
+	ku,
+	Mu,
 	H,
-	Wc
+	Kc
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), Pu = I([
-	ju,
+]), Iu = I([
+	Nu,
 	U,
-	Gc
+	qc
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), Fu = (e) => {
+})), Lu = (e) => {
 	switch (e.psktype) {
-		case "external": return Mu(e);
-		case "resumption": return Nu(e);
+		case "external": return Pu(e);
+		case "resumption": return Fu(e);
 	}
-}, Iu = R(Ou, (e) => {
+}, Ru = R(Au, (e) => {
 	switch (e) {
 		case "external": return F(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return F(Pu, (t) => ({
+		case "resumption": return F(Iu, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), Lu = V([Fu, H], (e) => [e, e.pskNonce]), Ru = I([Iu, U], (e, t) => ({
+}), zu = V([Lu, H], (e) => [e, e.pskNonce]), Bu = I([Ru, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), zu = V([
-	Lu,
-	Bc,
-	Bc
+})), Vu = V([
+	zu,
+	Hc,
+	Hc
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function Bu(e, t, n, r, i, a) {
+async function Hu(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await Tu(await a.kdf.extract(o, n), "derived psk", z(zu)({
+	return a.kdf.extract(await Du(await a.kdf.extract(o, n), "derived psk", z(Vu)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var Vu = {
+var Uu = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -6685,86 +6701,86 @@ var Vu = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, Hu = B(Bc, (e) => Vu[e]), Uu = L(Vc, il(Vu)), Wu = B(yu, (e) => e.keyPackage), Gu = F(bu, (e) => ({ keyPackage: e })), Ku = B(su, (e) => e.leafNode), qu = F(du, (e) => ({ leafNode: e })), Ju = B(Hc, (e) => e.removed), Yu = F(Uc, (e) => ({ removed: e })), Xu = B(Lu, (e) => e.preSharedKeyId), Zu = F(Ru, (e) => ({ preSharedKeyId: e })), Qu = V([
+}, Wu = B(Hc, (e) => Uu[e]), Gu = L(Uc, ol(Uu)), Ku = B(xu, (e) => e.keyPackage), qu = F(Su, (e) => ({ keyPackage: e })), Ju = B(lu, (e) => e.leafNode), Yu = F(pu, (e) => ({ leafNode: e })), Xu = B(Wc, (e) => e.removed), Zu = F(Gc, (e) => ({ removed: e })), Qu = B(zu, (e) => e.preSharedKeyId), $u = F(Bu, (e) => ({ preSharedKeyId: e })), ed = V([
 	H,
-	Tl,
-	ll,
-	W(_l)
+	Dl,
+	dl,
+	W(yl)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), $u = I([
+]), td = I([
 	U,
-	El,
-	ul,
-	G(vl)
+	Ol,
+	fl,
+	G(bl)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), ed = B(H, (e) => e.kemOutput), td = F(U, (e) => ({ kemOutput: e })), nd = B(W(_l), (e) => e.extensions), rd = F(G(vl), (e) => ({ extensions: e })), id = V([Hu, Wu], (e) => [e.proposalType, e.add]), ad = V([Hu, Ku], (e) => [e.proposalType, e.update]), od = V([Hu, Ju], (e) => [e.proposalType, e.remove]), sd = V([Hu, Xu], (e) => [e.proposalType, e.psk]), cd = V([Hu, Qu], (e) => [e.proposalType, e.reinit]), ld = V([Hu, ed], (e) => [e.proposalType, e.externalInit]), ud = V([Hu, nd], (e) => [e.proposalType, e.groupContextExtensions]), dd = V([Bc, H], (e) => [e.proposalType, e.proposalData]), fd = (e) => {
+})), nd = B(H, (e) => e.kemOutput), rd = F(U, (e) => ({ kemOutput: e })), id = B(W(yl), (e) => e.extensions), ad = F(G(bl), (e) => ({ extensions: e })), od = V([Wu, Ku], (e) => [e.proposalType, e.add]), sd = V([Wu, Ju], (e) => [e.proposalType, e.update]), cd = V([Wu, Xu], (e) => [e.proposalType, e.remove]), ld = V([Wu, Qu], (e) => [e.proposalType, e.psk]), ud = V([Wu, ed], (e) => [e.proposalType, e.reinit]), dd = V([Wu, nd], (e) => [e.proposalType, e.externalInit]), fd = V([Wu, id], (e) => [e.proposalType, e.groupContextExtensions]), pd = V([Hc, H], (e) => [e.proposalType, e.proposalData]), md = (e) => {
 	switch (e.proposalType) {
-		case "add": return id(e);
-		case "update": return ad(e);
-		case "remove": return od(e);
-		case "psk": return sd(e);
-		case "reinit": return cd(e);
-		case "external_init": return ld(e);
-		case "group_context_extensions": return ud(e);
-		default: return dd(e);
+		case "add": return od(e);
+		case "update": return sd(e);
+		case "remove": return cd(e);
+		case "psk": return ld(e);
+		case "reinit": return ud(e);
+		case "external_init": return dd(e);
+		case "group_context_extensions": return fd(e);
+		default: return pd(e);
 	}
-}, pd = F(Gu, (e) => ({
+}, hd = F(qu, (e) => ({
 	proposalType: "add",
 	add: e
-})), md = F(qu, (e) => ({
+})), gd = F(Yu, (e) => ({
 	proposalType: "update",
 	update: e
-})), hd = F(Yu, (e) => ({
+})), _d = F(Zu, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), gd = F(Zu, (e) => ({
+})), vd = F($u, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), _d = F($u, (e) => ({
+})), yd = F(td, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), vd = F(td, (e) => ({
+})), bd = F(rd, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), yd = F(rd, (e) => ({
+})), xd = F(ad, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function bd(e) {
+function Sd(e) {
 	return F(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var xd = Mc(R(Uu, (e) => {
+var Cd = Pc(R(Gu, (e) => {
 	switch (e) {
-		case "add": return pd;
-		case "update": return md;
-		case "remove": return hd;
-		case "psk": return gd;
-		case "reinit": return _d;
-		case "external_init": return vd;
-		case "group_context_extensions": return yd;
+		case "add": return hd;
+		case "update": return gd;
+		case "remove": return _d;
+		case "psk": return vd;
+		case "reinit": return yd;
+		case "external_init": return bd;
+		case "group_context_extensions": return xd;
 	}
-}), R(Vc, (e) => bd(e))), Sd = {
+}), R(Uc, (e) => Sd(e))), wd = {
 	proposal: 1,
 	reference: 2
-}, Cd = B(Rc, (e) => Sd[e]), wd = L(zc, il(Sd)), Td = V([Cd, fd], (e) => [e.proposalOrRefType, e.proposal]), Ed = V([Cd, H], (e) => [e.proposalOrRefType, e.reference]), Dd = (e) => {
+}, Td = B(Bc, (e) => wd[e]), Ed = L(Vc, ol(wd)), Dd = V([Td, md], (e) => [e.proposalOrRefType, e.proposal]), Od = V([Td, H], (e) => [e.proposalOrRefType, e.reference]), kd = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return Td(e);
-		case "reference": return Ed(e);
+		case "proposal": return Dd(e);
+		case "reference": return Od(e);
 	}
-}, Od = R(wd, (e) => {
+}, Ad = R(Ed, (e) => {
 	switch (e) {
-		case "proposal": return F(xd, (t) => ({
+		case "proposal": return F(Cd, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -6775,21 +6791,21 @@ var xd = Mc(R(Uu, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function kd(e, t, n, r, i) {
-	return i.seal(e, r, z(Ic([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function jd(e, t, n, r, i) {
+	return i.seal(e, r, z(Rc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function Ad(e, t, n, r, i, a) {
-	return a.open(e, r, i, z(Ic([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function Md(e, t, n, r, i, a) {
+	return a.open(e, r, i, z(Rc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var jd = V([
-	Tl,
-	ll,
+var Nd = V([
+	Dl,
+	dl,
 	H,
-	Wc,
+	Kc,
 	H,
 	H,
-	W(_l)
+	W(yl)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -6798,14 +6814,14 @@ var jd = V([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), Md = I([
-	El,
-	ul,
+]), Pd = I([
+	Ol,
+	fl,
 	U,
-	Gc,
+	qc,
 	U,
 	U,
-	G(vl)
+	G(bl)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -6815,29 +6831,29 @@ var jd = V([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function Nd(e, t, n, r) {
+async function Fd(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return Tu(await n.extract(t, i), "epoch", z(jd)(e), n.size, n);
+	return Du(await n.extract(t, i), "epoch", z(Nd)(e), n.size, n);
 }
-async function Pd(e, t, n, r) {
-	return Tu(await r.extract(t, n), "joiner", z(jd)(e), r.size, r);
+async function Id(e, t, n, r) {
+	return Du(await r.extract(t, n), "joiner", z(Nd)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var Fd = {
+var Ld = {
 	leaf: 1,
 	parent: 2
-}, Id = B(Rc, (e) => Fd[e]), Ld = L(zc, il(Fd)), Rd = V([
+}, Rd = B(Bc, (e) => Ld[e]), zd = L(Vc, ol(Ld)), Bd = V([
 	H,
 	H,
-	W(Hc)
+	W(Wc)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), zd = I([
+]), Vd = I([
 	U,
 	U,
-	G(Uc)
+	G(Gc)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -6850,119 +6866,119 @@ function q(e) {
 function J(e) {
 	return e;
 }
-function Bd(e) {
+function Hd(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function Vd(e) {
+function Ud(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function Hd(e) {
+function Wd(e) {
 	return e % 2 == 0;
 }
 function Y(e) {
 	return q(e * 2);
 }
-function Ud(e) {
+function Gd(e) {
 	return J(e / 2);
 }
 function X(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function Wd(e) {
+function Kd(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function Gd(e) {
-	return q((1 << Bd(e)) - 1);
-}
-function Kd(e) {
-	return Gd(Wd(e));
-}
 function qd(e) {
-	let t = Vd(e);
+	return q((1 << Hd(e)) - 1);
+}
+function Jd(e) {
+	return qd(Kd(e));
+}
+function Yd(e) {
+	let t = Ud(e);
 	if (t === 0) throw new A("leaf node has no children");
 	return q(e ^ 1 << t - 1);
 }
-function Jd(e) {
-	let t = Vd(e);
+function Xd(e) {
+	let t = Ud(e);
 	if (t === 0) throw new A("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
-function Yd(e, t) {
-	if (e === Kd(t)) throw new A("root node has no parent");
-	let n = Vd(e), r = e >> n + 1 & 1;
+function Zd(e, t) {
+	if (e === Jd(t)) throw new A("root node has no parent");
+	let n = Ud(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
-function Xd(e, t) {
-	let n = Yd(e, t);
-	return e < n ? Jd(n) : qd(n);
+function Qd(e, t) {
+	let n = Zd(e, t);
+	return e < n ? Xd(n) : Yd(n);
 }
-function Zd(e, t) {
-	let n = Kd(t);
+function $d(e, t) {
+	let n = Jd(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = Yd(e, t), r.push(e);
+	for (; e !== n;) e = Zd(e, t), r.push(e);
 	return r;
 }
-function Qd(e, t) {
-	if (e === Kd(t)) return [];
-	let n = Zd(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Xd(e, t));
+function ef(e, t) {
+	if (e === Jd(t)) return [];
+	let n = $d(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Qd(e, t));
 }
-function $d(e, t, n) {
-	return Zd(e, X(n)).includes(t);
+function tf(e, t, n) {
+	return $d(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var ef = (e) => {
+var nf = (e) => {
 	switch (e.nodeType) {
-		case "parent": return V([Id, Rd], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return V([Id, su], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return V([Rd, Bd], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return V([Rd, lu], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, tf = R(Ld, (e) => {
+}, rf = R(zd, (e) => {
 	switch (e) {
-		case "parent": return F(zd, (t) => ({
+		case "parent": return F(Vd, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return F(cu, (t) => ({
+		case "leaf": return F(uu, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function nf(e) {
+function af(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function rf(e) {
+function of(e) {
 	if (e[e.length - 1] === void 0) throw new A("The last node in the ratchet tree must be non-blank.");
-	let t = af(e.length), n = e.slice();
+	let t = sf(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function af(e) {
+function sf(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function of(e) {
+function cf(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var sf = B(W(nl(ef)), of), cf = F(G(rl(tf)), rf);
-function lf(e) {
-	let t = e.findIndex((e, t) => e === void 0 && Hd(q(t)));
+var lf = B(W(il(nf)), cf), uf = F(G(al(rf)), of);
+function df(e) {
+	let t = e.findIndex((e, t) => e === void 0 && Wd(q(t)));
 	if (!(t < 0)) return q(t);
 }
-function uf(e, t) {
+function ff(e, t) {
 	let n = q(e.length + 1);
 	return [[
 		...e,
@@ -6974,10 +6990,10 @@ function uf(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function df(e, t) {
-	let n = lf(e);
-	if (n === void 0) return uf(e, t);
-	let r = Ud(n), i = Zd(n, X(e.length)), a = e.slice();
+function pf(e, t) {
+	let n = df(e);
+	if (n === void 0) return ff(e, t);
+	let r = Gd(n), i = $d(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -6996,53 +7012,53 @@ function df(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function ff(e, t, n) {
-	let r = Y(n), i = Zd(r, X(e.length)), a = e.slice();
+function mf(e, t, n) {
+	let r = Y(n), i = $d(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function pf(e, t) {
-	let n = Y(t), r = Zd(n, X(e.length)), i = e.slice();
-	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, mf(i);
-}
-function mf(e) {
-	return rf(of(e));
-}
 function hf(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (Hd(t)) return [];
-		let n = qd(t), r = Jd(t), i = hf(e, n), a = hf(e, r);
-		return [...i, ...a];
-	}
-	return Hd(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+	let n = Y(t), r = $d(n, X(e.length)), i = e.slice();
+	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
+	return i[n] = void 0, gf(i);
 }
-function gf(e, t) {
-	let n = Y(e), r = Ud(q(t.length)), i = Qd(n, r);
-	return Zd(n, r).filter((e, n) => hf(t, i[n]).length !== 0);
+function gf(e) {
+	return of(cf(e));
 }
 function _f(e, t) {
-	let n = Y(e), r = X(t.length), i = Qd(n, r);
-	return Zd(n, r).reduce((e, n, r) => {
-		let a = hf(t, i[r]);
+	let n = e[t];
+	if (n === void 0) {
+		if (Wd(t)) return [];
+		let n = Yd(t), r = Xd(t), i = _f(e, n), a = _f(e, r);
+		return [...i, ...a];
+	}
+	return Wd(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+}
+function vf(e, t) {
+	let n = Y(e), r = Gd(q(t.length)), i = ef(n, r);
+	return $d(n, r).filter((e, n) => _f(t, i[n]).length !== 0);
+}
+function yf(e, t) {
+	let n = Y(e), r = X(t.length), i = ef(n, r);
+	return $d(n, r).reduce((e, n, r) => {
+		let a = _f(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function vf(e, t) {
+function bf(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = q(t);
-		Hd(e) && r(Ud(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		Wd(e) && r(Gd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -7050,12 +7066,12 @@ function vf(e, t) {
 			}
 		});
 	}
-	return mf(n);
+	return gf(n);
 }
-function yf(e, t, n) {
-	let r = Kd(X(e.length)), i = Y(t);
+function xf(e, t, n) {
+	let r = Jd(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = Yd(i, X(e.length));
+		i = Zd(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new A("Expected parent node");
@@ -7064,40 +7080,40 @@ function yf(e, t, n) {
 		}
 	}
 }
-function bf(e, t) {
-	return yf(e, Ud(t), (e, t) => e)?.[0] ?? Kd(X(e.length));
+function Sf(e, t) {
+	return xf(e, Gd(t), (e, t) => e)?.[0] ?? Jd(X(e.length));
 }
-function xf(e, t) {
+function Cf(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (Hd(q(n)) && e !== void 0) {
+		if (Wd(q(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new A("Found parent node in leaf node position");
-			return ml(z(su)(e.leaf), z(su)(t));
+			return gl(z(lu)(e.leaf), z(lu)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : Ud(q(n));
+	return n === -1 ? void 0 : Gd(q(n));
 }
-function Sf(e, t) {
+function wf(e, t) {
 	let n = e[Y(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
+	if (n === void 0 || n.nodeType === "parent") throw new k("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var Cf = V([
-	Id,
-	Hc,
-	nl(su)
+var Tf = V([
+	Rd,
+	Wc,
+	il(lu)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), wf = I([Uc, rl(cu)], (e, t) => ({
+]), Ef = I([Gc, al(uu)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), Tf = V([
-	Id,
-	nl(Rd),
+})), Df = V([
+	Rd,
+	il(Bd),
 	H,
 	H
 ], (e) => [
@@ -7105,8 +7121,8 @@ var Cf = V([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), Ef = I([
-	rl(zd),
+]), Of = I([
+	al(Vd),
 	U,
 	U
 ], (e, t, n) => ({
@@ -7115,40 +7131,40 @@ var Cf = V([
 	leftHash: t,
 	rightHash: n
 }));
-R(Ld, (e) => {
+R(zd, (e) => {
 	switch (e) {
-		case "leaf": return wf;
-		case "parent": return Ef;
+		case "leaf": return Ef;
+		case "parent": return Of;
 	}
 });
-async function Df(e, t) {
-	return Af(e, Gd(e.length), t);
+async function kf(e, t) {
+	return Mf(e, qd(e.length), t);
 }
-var Of = [];
-async function kf(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = Of[e];
+var Af = [];
+async function jf(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = Af[e];
 	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
 	let o = await r.digest(z(t)(n));
-	return Of[e] = {
+	return Af[e] = {
 		inputs: i,
 		hash: o
 	}, o;
 }
-async function Af(e, t, n) {
-	if (Hd(t)) {
+async function Mf(e, t, n) {
+	if (Wd(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new A("Somehow found parent node in leaf position");
-		return await kf(t, Cf, {
+		return await jf(t, Tf, {
 			nodeType: "leaf",
-			leafIndex: Ud(t),
+			leafIndex: Gd(t),
 			leafNode: r?.leaf
 		}, n);
 	}
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new A("Somehow found leaf node in parent position");
-		let i = await Af(e, qd(t), n), a = await Af(e, Jd(t), n);
-		return await kf(t, Tf, {
+		let i = await Mf(e, Yd(t), n), a = await Mf(e, Xd(t), n);
+		return await jf(t, Df, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
@@ -7157,7 +7173,7 @@ async function Af(e, t, n) {
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var jf = V([
+var Nf = V([
 	H,
 	H,
 	H
@@ -7166,26 +7182,26 @@ var jf = V([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function Mf(e, t) {
+function Pf(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function Nf(e, t) {
+async function Ff(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || Mf(n, await Pf(e, t));
+	return n.length === 0 || Pf(n, await If(e, t));
 }
-function Pf(e, t) {
+function If(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = q(i);
-		if (!Hd(a) || r === void 0 || Ff(r) === void 0) return n;
-		let o = { ...await n }, s = Kd(X(e.length));
+		if (!Wd(a) || r === void 0 || Lf(r) === void 0) return n;
+		let o = { ...await n }, s = Jd(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await If(e, a, t);
+			let [r, i] = await Rf(e, a, t);
 			if (i === void 0) throw new A("Reached root before completing parent hash coeverage");
-			let s = Ff(n);
-			if (s !== void 0 && ml(r, s)) {
+			let s = Lf(n);
+			if (s !== void 0 && gl(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -7197,41 +7213,41 @@ function Pf(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function Ff(e) {
+function Lf(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function If(e, t, n) {
-	let r = Kd(X(e.length));
+async function Rf(e, t, n) {
+	let r = Jd(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = bf(e, t), a = e[i];
+	let i = Sf(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Jd(i) : qd(i);
+	let o = t < i ? Xd(i) : Yd(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new A("Expected non-blank parent Node");
-	let s = await Af(a.parent.unmergedLeaves.length === 0 ? e : vf(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await Mf(a.parent.unmergedLeaves.length === 0 ? e : bf(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(z(jf)(c)), i];
+	return [await n.digest(z(Nf)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var Lf = V([H, H], (e) => [e.kemOutput, e.ciphertext]), Rf = I([U, U], (e, t) => ({
+var zf = V([H, H], (e) => [e.kemOutput, e.ciphertext]), Bf = I([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), zf = V([H, W(Lf)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Bf = I([U, G(Rf)], (e, t) => ({
+})), Vf = V([H, W(zf)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Hf = I([U, G(Bf)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), Vf = V([su, W(zf)], (e) => [e.leafNode, e.nodes]), Hf = I([uu, G(Bf)], (e, t) => ({
+})), Uf = V([lu, W(Vf)], (e) => [e.leafNode, e.nodes]), Wf = I([fu, G(Hf)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function Uf(e, t, n, r, i, a = []) {
+async function Gf(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new A("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = _f(t, e), d = e.slice();
-	qf(d, t);
-	let [f, p] = await Kf(u, s, t, d, i, new Set(a)), m = await Gf(u, p, i), h = await If(m, Y(t), i.hash), g = await pu({
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = yf(t, e), d = e.slice();
+	Yf(d, t);
+	let [f, p] = await Jf(u, s, t, d, i, new Set(a)), m = await qf(u, p, i), h = await Rf(m, Y(t), i.hash), g = await hu({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -7246,7 +7262,7 @@ async function Uf(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await Df(m, i.hash), v = {
+	let _ = await kf(m, i.hash), v = {
 		...n,
 		treeHash: _,
 		epoch: n.epoch + 1n
@@ -7255,17 +7271,17 @@ async function Uf(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(y.map(Wf(e, m, v, i)))
+			nodes: await Promise.all(y.map(Kf(e, m, v, i)))
 		},
 		y,
 		l.privateKey
 	];
 }
-function Wf(e, t, n, r) {
+function Kf(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: nf(t[i.nodeIndex]),
+		hpkePublicKey: af(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await kd(await r.hpke.importPublicKey(nf(e[t])), "UpdatePathNode", z(jd)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await jd(await r.hpke.importPublicKey(af(e[t])), "UpdatePathNode", z(Nd)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -7273,9 +7289,9 @@ function Wf(e, t, n, r) {
 		}))
 	});
 }
-async function Gf(e, t, n) {
+async function qf(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await If(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await Rf(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new A("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -7287,7 +7303,7 @@ async function Gf(e, t, n) {
 	}
 	return t;
 }
-async function Kf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function Jf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -7308,27 +7324,27 @@ async function Kf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function qf(e, t) {
-	for (let n of Zd(Y(t), X(e.length))) e[n] = void 0;
+function Yf(e, t) {
+	for (let n of $d(Y(t), X(e.length))) e[n] = void 0;
 }
-async function Jf(e, t, n, r, i = !1) {
+async function Xf(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new A("Leaf node not defined or is parent");
-		if (ml(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (gl(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new k("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && ml(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && gl(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new k("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = gf(t, e).reverse();
-	qf(a, t);
+	let o = vf(t, e).reverse();
+	Yf(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new k("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await If(a, t, r);
+		let n = await Rf(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -7338,56 +7354,56 @@ async function Jf(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!ml((await If(a, Y(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
+	if (!gl((await Rf(a, Y(t), r))[0], n.leafNode.parentHash)) throw new k("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Yf(e, t, n) {
-	let r = _f(n, e);
-	for (let { nodeIndex: n } of r) if ($d(Y(t), n, e.length)) return n;
-	throw new O("Could not find common ancestor");
+function Zf(e, t, n) {
+	let r = yf(n, e);
+	for (let { nodeIndex: n } of r) if (tf(Y(t), n, e.length)) return n;
+	throw new k("Could not find common ancestor");
 }
-function Xf(e, t, n, r) {
-	let i = _f(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if ($d(Y(t), a, e.length)) return {
+function Qf(e, t, n, r) {
+	let i = yf(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (tf(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new O("Could not find common ancestor");
+	throw new k("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Zf = V([W(Dd), nl(Vf)], (e) => [e.proposals, e.path]), Qf = I([G(Od), rl(Hf)], (e, t) => ({
+var $f = V([W(kd), il(Uf)], (e) => [e.proposals, e.path]), ep = I([G(Ad), al(Wf)], (e, t) => ({
 	proposals: e,
 	path: t
-})), $f = {
+})), tp = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, ep = B(Rc, (e) => $f[e]), tp = L(zc, il($f)), np = {
+}, np = B(Bc, (e) => tp[e]), rp = L(Vc, ol(tp)), ip = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, rp = (e) => B(Bc, (e) => np[e])(e), ip = L(Vc, il(np)), ap = {
+}, ap = (e) => B(Hc, (e) => ip[e])(e), op = L(Uc, ol(ip)), sp = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, op = B(Rc, (e) => ap[e]), sp = L(zc, il(ap)), cp = (e) => {
+}, cp = B(Bc, (e) => sp[e]), lp = L(Vc, ol(sp)), up = (e) => {
 	switch (e.senderType) {
-		case "member": return V([op, Hc], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return V([op, Hc], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return V([cp, Wc], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return V([cp, Wc], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return op(e.senderType);
+		case "new_member_commit": return cp(e.senderType);
 	}
-}, lp = R(sp, (e) => {
+}, dp = R(lp, (e) => {
 	switch (e) {
-		case "member": return F(Uc, (t) => ({
+		case "member": return F(Gc, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return F(Uc, (t) => ({
+		case "external": return F(Gc, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -7395,32 +7411,32 @@ var Zf = V([W(Dd), nl(Vf)], (e) => [e.proposals, e.path]), Qf = I([G(Od), rl(Hf)
 		case "new_member_commit": return F(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function up(e) {
+function fp(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var dp = V([ep, H], (e) => [e.contentType, e.applicationData]), fp = V([ep, fd], (e) => [e.contentType, e.proposal]), pp = V([ep, Zf], (e) => [e.contentType, e.commit]), mp = (e) => {
+var pp = V([np, H], (e) => [e.contentType, e.applicationData]), mp = V([np, md], (e) => [e.contentType, e.proposal]), hp = V([np, $f], (e) => [e.contentType, e.commit]), gp = (e) => {
 	switch (e.contentType) {
-		case "application": return dp(e);
-		case "proposal": return fp(e);
-		case "commit": return pp(e);
+		case "application": return pp(e);
+		case "proposal": return mp(e);
+		case "commit": return hp(e);
 	}
-}, hp = F(U, (e) => ({
+}, _p = F(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), gp = F(xd, (e) => ({
+})), vp = F(Cd, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), _p = F(Qf, (e) => ({
+})), yp = F(ep, (e) => ({
 	contentType: "commit",
 	commit: e
-})), vp = R(tp, (e) => {
+})), bp = R(rp, (e) => {
 	switch (e) {
-		case "application": return hp;
-		case "proposal": return gp;
-		case "commit": return _p;
+		case "application": return _p;
+		case "proposal": return vp;
+		case "commit": return yp;
 	}
 });
-function yp(e, t, n) {
+function xp(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -7429,40 +7445,40 @@ function yp(e, t, n) {
 		context: n
 	};
 }
-var bp = V([
+var Sp = V([
 	H,
-	Wc,
-	cp,
+	Kc,
+	up,
 	H,
-	mp
+	gp
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), xp = I([
+]), Cp = I([
 	U,
-	Gc,
-	lp,
+	qc,
+	dp,
 	U,
-	vp
+	bp
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), Sp = V([
-	Tl,
-	rp,
-	bp,
+})), wp = V([
+	Dl,
+	ap,
+	Sp,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return jd(e.context);
+			case "new_member_commit": return Nd(e.context);
 			case "external":
-			case "new_member_proposal": return Lc;
+			case "new_member_proposal": return zc;
 		}
 	}
 ], (e) => [
@@ -7470,19 +7486,19 @@ var bp = V([
 	e.wireformat,
 	e.content,
 	e
-]), Cp = (e) => {
+]), Tp = (e) => {
 	switch (e.contentType) {
-		case "commit": return wp(e);
+		case "commit": return Ep(e);
 		case "application":
-		case "proposal": return Lc;
+		case "proposal": return zc;
 	}
-}, wp = B(H, (e) => e.confirmationTag), Tp = V([H, Cp], (e) => [e.signature, e]), Ep = F(U, (e) => ({
+}, Ep = B(H, (e) => e.confirmationTag), Dp = V([H, Tp], (e) => [e.signature, e]), Op = F(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function Dp(e) {
+function kp(e) {
 	switch (e) {
-		case "commit": return I([U, Ep], (e, t) => ({
+		case "commit": return I([U, Op], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -7493,19 +7509,19 @@ function Dp(e) {
 		}));
 	}
 }
-async function Op(e, t, n, r, i, a) {
-	return Cl(e, "FramedContentTBS", z(Sp)(yp(n, t, i)), r.signature, a);
+async function Ap(e, t, n, r, i, a) {
+	return Tl(e, "FramedContentTBS", z(wp)(xp(n, t, i)), r.signature, a);
 }
-function kp(e, t, n) {
-	return Sl(e, "FramedContentTBS", z(Sp)(t), n);
+function jp(e, t, n) {
+	return wl(e, "FramedContentTBS", z(wp)(t), n);
 }
-function Ap(e, t, n) {
+function Mp(e, t, n) {
 	return n.mac(e, t);
 }
-function jp(e, t, n, r) {
+function Np(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function Mp(e, t, n, r, i, a, o) {
+async function Pp(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -7519,94 +7535,94 @@ async function Mp(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await kp(a, s, o);
+	}, c = await jp(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var Np = V([
-	rp,
-	bp,
-	Tp
+var Fp = V([
+	ap,
+	Sp,
+	Dp
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-R(xp, (e) => F(Dp(e.contentType), (t) => ({
+R(Cp, (e) => F(kp(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var Pp = V([Sp, Tp], (e) => [e.contentTbs, e.auth]);
-function Fp(e, t, n) {
-	return n.mac(e, z(Pp)(t));
+var Ip = V([wp, Dp], (e) => [e.contentTbs, e.auth]);
+function Lp(e, t, n) {
+	return n.mac(e, z(Ip)(t));
 }
-function Ip(e, t, n, r) {
-	return r.verifyMac(e, n, z(Pp)(t));
+function Rp(e, t, n, r) {
+	return r.verifyMac(e, n, z(Ip)(t));
 }
-function Lp(e, t) {
-	return el("MLS 1.0 Proposal Reference", z(Np)(e), t);
+function zp(e, t) {
+	return nl("MLS 1.0 Proposal Reference", z(Fp)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var Rp = V([
-	jd,
-	W(_l),
+var Bp = V([
+	Nd,
+	W(yl),
 	H,
-	Hc
+	Wc
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), zp = I([
-	Md,
-	G(vl),
+]), Vp = I([
+	Pd,
+	G(bl),
 	U,
-	Uc
+	Gc
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), Bp = V([Rp, H], (e) => [e, e.signature]), Vp = I([zp, U], (e, t) => ({
+})), Hp = V([Bp, H], (e) => [e, e.signature]), Up = I([Vp, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function Hp(e) {
+function Wp(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = cf(t.extensionData, 0);
-		if (e === void 0) throw new k("Could not decode RatchetTree");
+		let e = uf(t.extensionData, 0);
+		if (e === void 0) throw new mi("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Up(e, t, n) {
-	let r = await Sl(t, "GroupInfoTBS", z(Rp)(e), n);
+async function Gp(e, t, n) {
+	let r = await wl(t, "GroupInfoTBS", z(Bp)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Wp(e, t, n) {
-	return Cl(t, "GroupInfoTBS", z(Rp)(e), e.signature, n);
+function Kp(e, t, n) {
+	return Tl(t, "GroupInfoTBS", z(Bp)(e), e.signature, n);
 }
-async function Gp(e, t, n, r) {
-	let i = await K(await Nd(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function qp(e, t, n, r) {
+	let i = await K(await Fd(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Kp(e, t, n) {
+async function Jp(e, t, n) {
 	return K(await n.extract(e, t), "welcome", n);
 }
-async function qp(e, t, n, r, i) {
-	return Tu(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function Yp(e, t, n, r, i) {
+	return Du(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function Jp(e, t, n, r) {
-	let i = await Nd(n, e, r, t), a = await K(i, "encryption", r);
-	return [await Yp(i, r), a];
+async function Xp(e, t, n, r) {
+	let i = await Fd(n, e, r, t), a = await K(i, "encryption", r);
+	return [await Zp(i, r), a];
 }
-async function Yp(e, t) {
+async function Zp(e, t) {
 	return {
 		initSecret: await K(e, "init", t),
 		senderDataSecret: await K(e, "sender data", t),
@@ -7618,8 +7634,8 @@ async function Yp(e, t) {
 		epochAuthenticator: await K(e, "authentication", t)
 	};
 }
-async function Xp(e, t, n, r, i) {
-	let a = await Pd(n, e, t, i), o = await Kp(a, r, i), [s, c] = await Jp(a, r, n, i);
+async function Qp(e, t, n, r, i) {
+	let a = await Id(n, e, t, i), o = await Jp(a, r, i), [s, c] = await Xp(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -7628,27 +7644,27 @@ async function Xp(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Zp = V([
+var $p = V([
 	H,
-	Hc,
-	Xc(Hc, H)
+	Wc,
+	Qc(Wc, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Qp = I([
+]), em = I([
 	U,
-	Uc,
-	Zc(Uc, U)
+	Gc,
+	$c(Gc, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), $p = V([Zp, Zp], (e) => [e.handshake, e.application]), em = I([Qp, Qp], (e, t) => ({
+})), tm = V([$p, $p], (e) => [e.handshake, e.application]), nm = I([em, em], (e, t) => ({
 	handshake: e,
 	application: t
-})), tm = W($p), nm = G(em);
-function rm(e) {
+})), rm = W(tm), im = G(nm);
+function am(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -7657,121 +7673,121 @@ function rm(e) {
 	}
 	return t;
 }
-async function im(e, t, n) {
+async function om(e, t, n) {
 	return await Promise.all([].map(async (e) => {
-		let t = await am(e, "application", n);
+		let t = await sm(e, "application", n);
 		return {
-			handshake: await am(e, "handshake", n),
+			handshake: await sm(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function am(e, t, n) {
+async function sm(e, t, n) {
 	return {
-		secret: await Tu(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await Du(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var om = V([
-	rp,
-	bp,
+var cm = V([
+	ap,
+	Sp,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function sm(e, t, n) {
-	let [r, i] = om(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function lm(e, t, n) {
+	let [r, i] = cm(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function cm(e, t, n) {
+function um(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var lm = V([
+var dm = V([
 	H,
-	nl(H),
-	W(Lu)
+	il(H),
+	W(zu)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), um = I([
+]), fm = I([
 	U,
-	rl(U),
-	G(Ru)
+	al(U),
+	G(Bu)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), dm = V([H, Lf], (e) => [e.newMember, e.encryptedGroupSecrets]), fm = I([U, Rf], (e, t) => ({
+})), pm = V([H, zf], (e) => [e.newMember, e.encryptedGroupSecrets]), mm = I([U, Bf], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), pm = V([
-	ll,
-	W(dm),
+})), hm = V([
+	dl,
+	W(pm),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), mm = I([
-	ul,
-	G(fm),
+]), gm = I([
+	fl,
+	G(mm),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function hm(e, t) {
-	return Tu(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function _m(e, t) {
+	return Du(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function gm(e, t) {
-	return Tu(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function vm(e, t) {
+	return Du(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function _m(e, t, n) {
-	let r = await gm(t, n), i = await hm(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, z(Bp)(e));
-}
-async function vm(e, t, n, r) {
-	let i = await Kp(t, n, r.kdf), a = await gm(i, r), o = await hm(i, r);
-	return Vp(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
-}
-function ym(e, t, n, r) {
-	return kd(e, "Welcome", t, z(lm)(n), r);
+async function ym(e, t, n) {
+	let r = await vm(t, n), i = await _m(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, z(Hp)(e));
 }
 async function bm(e, t, n, r) {
-	let i = n.secrets.find((e) => ml(e.newMember, t));
-	if (i === void 0) throw new O("No matching secret found");
-	return um(await Ad(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	let i = await Jp(t, n, r.kdf), a = await vm(i, r), o = await _m(i, r);
+	return Up(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+}
+function xm(e, t, n, r) {
+	return jd(e, "Welcome", t, z(dm)(n), r);
+}
+async function Sm(e, t, n, r) {
+	let i = n.secrets.find((e) => gl(e.newMember, t));
+	if (i === void 0) throw new k("No matching secret found");
+	return fm(await Md(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function xm(e) {
+function Cm(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function Sm(e, t, n, r) {
-	let i = Kd(X(e.length)), a = (await Cm(e, t, n, r))[i];
+async function wm(e, t, n, r) {
+	let i = Jd(X(e.length)), a = (await Tm(e, t, n, r))[i];
 	if (a === void 0) throw new A("Could not find secret for root");
 	return K(a, "path", r);
 }
-async function Cm(e, t, n, r) {
-	let i = Kd(X(e.length)), a = t, o = { [t]: n };
+async function Tm(e, t, n, r) {
+	let i = Jd(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = bf(e, a);
+		let t = Sf(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-Xc(Hc, H), Zc(Uc, U);
-function wm(e, t) {
+Qc(Wc, H), $c(Gc, U);
+function Em(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7780,7 +7796,7 @@ function wm(e, t) {
 		}
 	};
 }
-function Tm(e, t) {
+function Dm(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7789,7 +7805,7 @@ function Tm(e, t) {
 		}
 	};
 }
-async function Em(e, t, n) {
+async function Om(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -7800,13 +7816,13 @@ async function Em(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var Dm = V([fd, nl(Hc)], (e) => [e.proposal, e.senderLeafIndex]), Om = I([xd, rl(Uc)], (e, t) => ({
+var km = V([md, il(Wc)], (e) => [e.proposal, e.senderLeafIndex]), Am = I([Cd, al(Gc)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-Jc(Dm), Yc(Om);
-function km(e, t, n, r) {
-	let i = ii(e);
+Xc(km), Zc(Am);
+function jm(e, t, n, r) {
+	let i = ai(e);
 	return {
 		...t,
 		[i]: {
@@ -7816,28 +7832,28 @@ function km(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var Am = { findPsk(e) {} };
-async function jm(e, t, n, r) {
+var Mm = { findPsk(e) {} };
+async function Nm(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
-		return [await Bu(o, i, c, a, e.length, n), [...s, i]];
+		if (c === void 0) throw new k("Could not find pskId referenced in proposal");
+		return [await Hu(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Mm(e, t, n) {
+function Pm(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Nm = I([
-	G(Vc),
-	G(Vc),
-	G(kl)
+var Fm = I([
+	G(Uc),
+	G(Uc),
+	G(jl)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Pm = {
+})), Im = {
 	keyRetentionConfig: {
 		retainKeysForGenerations: 10,
 		retainKeysForEpochs: 4,
@@ -7849,10 +7865,10 @@ var Nm = I([
 	},
 	keyPackageEqualityConfig: {
 		compareKeyPackages(e, t) {
-			return ml(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+			return gl(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 		},
 		compareKeyPackageToLeafNode(e, t) {
-			return ml(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+			return gl(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 		}
 	},
 	paddingConfig: {
@@ -7862,39 +7878,39 @@ var Nm = I([
 	authService: { async validateCredential(e, t) {
 		return !0;
 	} }
-}, Fm = I([U, Rl], (e, t) => ({
+}, Lm = I([U, Bl], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
 R(F(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return Pc({ kind: "active" });
-		case "suspendedPendingReinit": return F($u, (e) => ({
+		case "active": return Ic({ kind: "active" });
+		case "suspendedPendingReinit": return F(td, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return Pc({ kind: "removedFromGroup" });
-		default: return Fc();
+		case "removedFromGroup": return Ic({ kind: "removedFromGroup" });
+		default: return Lc();
 	}
 });
-var Im = V([
+var Rm = V([
 	H,
-	tm,
-	sf,
+	rm,
+	lf,
 	H,
-	jd
+	Nd
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Lm = I([
+]), zm = I([
 	U,
-	nm,
-	cf,
+	im,
+	uf,
 	U,
-	Md
+	Pd
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -7902,12 +7918,12 @@ var Im = V([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Qc(Im), $c(Lm), Qc(Im);
-function Rm(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new pi("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new pi("Cannot send messages after being removed from group");
+el(Rm), tl(zm), el(Rm);
+function Bm(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new hi("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new hi("Cannot send messages after being removed from group");
 }
-var zm = {
+var Vm = {
 	add: [],
 	update: [],
 	remove: [],
@@ -7916,140 +7932,140 @@ var zm = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Bm(e) {
+function Hm(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Vm(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Ud(q(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => yl(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => ml(z(Lu)(t.proposal.psk.preSharedKeyId), z(Lu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Bm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+async function Um(e, t, n, r, i, a) {
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new k("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new k("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new k("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new k("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Gd(q(i)))))) return new k("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => xl(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new k("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => gl(z(zu)(t.proposal.psk.preSharedKeyId), z(zu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new k("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new k("Commit cannot contain multiple GroupContextExtensions proposals");
+	let o = Hm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Nm(s.extensionData, 0);
-		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Um(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
-		if (!e.add.every((e) => Um(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
+		let t = Fm(s.extensionData, 0);
+		if (t === void 0) return new mi("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Gm(t[0], e.leaf.capabilities))) return new k("Not all members support required capabilities");
+		if (!e.add.every((e) => Gm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new k("Commit contains add proposals of member without required capabilities");
 	}
-	return await Hm(o, i);
+	return await Wm(o, i);
 }
-async function Hm(e, t) {
+async function Wm(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Fm(e.extensionData, 0);
-		if (n === void 0) return new k("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
+		let n = Lm(e.extensionData, 0);
+		if (n === void 0) return new mi("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new k("Could not validate external credential");
 	}
 }
-function Um(e, t) {
+function Gm(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Wm(e, t, n, r, i, a) {
+async function Km(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!Hd(u)) return new O("Received Ratchet Tree is not structurally sound");
-			let e = ii(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new O("hpke keys not unique");
+			if (!Wd(u)) return new k("Received Ratchet Tree is not structurally sound");
+			let e = ai(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new k("hpke keys not unique");
 			o.add(e);
-			let i = ii(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new O("signature keys not unique");
+			let i = ai(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new k("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Jm(l.leaf, t, !1, n, r, a.signature) : await Gm(l.leaf, Ud(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Xm(l.leaf, t, !1, n, r, a.signature) : await qm(l.leaf, Gd(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (Hd(u)) return new O("Received Ratchet Tree is not structurally sound");
-			let t = ii(l.parent.hpkePublicKey);
-			if (o.has(t)) return new O("hpke keys not unique");
+			if (Wd(u)) return new k("Received Ratchet Tree is not structurally sound");
+			let t = ai(l.parent.hpkePublicKey);
+			if (o.has(t)) return new k("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = Zd(Y(n), X(e.length));
-				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
+				let n = J(t), r = $d(Y(n), X(e.length));
+				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new k("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
 						if (r.nodeType !== "parent") return new A("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new O("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (!r.parent.unmergedLeaves.includes(t)) return new k("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new k("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await Nf(e, a.hash)) return new mi("Unable to verify parent hash");
-	if (!ml(i, await Df(e, a.hash))) return new O("Unable to verify tree hash");
+	if (!await Ff(e, a.hash)) return new gi("Unable to verify parent hash");
+	if (!gl(i, await kf(e, a.hash))) return new k("Unable to verify tree hash");
 }
-async function Gm(e, t, n, r, i) {
-	if (!await hu(e, n.groupId, t, i)) return new mi("Could not verify leaf node signature");
-	let a = await qm(e, n, r);
+async function qm(e, t, n, r, i) {
+	if (!await _u(e, n.groupId, t, i)) return new gi("Could not verify leaf node signature");
+	let a = await Ym(e, n, r);
 	if (a !== void 0) return a;
 }
-function Km(e) {
+function Jm(e) {
 	if (e !== void 0) throw e;
 }
-async function qm(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
+async function Ym(e, t, n) {
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new k("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Nm(r.extensionData, 0);
-		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!Um(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
+		let t = Fm(r.extensionData, 0);
+		if (t === void 0) return new mi("Could not decode required_capabilities");
+		if (!Gm(t[0], e.capabilities)) return new k("LeafNode does not support required capabilities");
 	}
-	if (!yl(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
+	if (!xl(e.extensions, e.capabilities)) return new k("LeafNode contains extension not listed in capabilities");
 }
-async function Jm(e, t, n, r, i, a) {
-	if (!await gu(e, a)) return new mi("Could not verify leaf node signature");
+async function Xm(e, t, n, r, i, a) {
+	if (!await vu(e, a)) return new gi("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new k("Current time not within Lifetime");
 	}
-	let o = await qm(e, t, i);
+	let o = await Ym(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Ym(e, t, n) {
+async function Zm(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
-		let e = ii(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new O("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new k("LeafNode has credential that is not supported by member of the group");
+		let e = ai(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new k("hpke keys not unique");
 		r.add(e);
-		let s = ii(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== Ud(q(a))) return new O("signature keys not unique");
+		let s = ai(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== Gd(q(a))) return new k("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = ii(o.parent.hpkePublicKey);
-		if (r.has(e)) return new O("hpke keys not unique");
+		let e = ai(o.parent.hpkePublicKey);
+		if (r.has(e)) return new k("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function Xm(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
-	if (e.version !== t.version) return new O("Invalid mls version");
-	let s = await Ym(n, e.leafNode);
+async function Qm(e, t, n, r, i, a, o) {
+	if (e.cipherSuite !== t.cipherSuite) return new k("Invalid CipherSuite");
+	if (e.version !== t.version) return new k("Invalid mls version");
+	let s = await Zm(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Jm(e.leafNode, t, r, i, a, o);
+	let c = await Xm(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await Su(e, o)) return new mi("Invalid keypackage signature");
-	if (ml(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
+	if (!await wu(e, o)) return new gi("Invalid keypackage signature");
+	if (gl(e.initKey, e.leafNode.hpkePublicKey)) return new k("Cannot have identicial init and encryption keys");
 }
-function Zm(e, t) {
-	if (t[Y(J(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
+function $m(e, t) {
+	if (t[Y(J(e.removed))] === void 0) return new k("Tried to remove empty leaf node");
 }
-async function Qm(e, t, n, r, i, a) {
+async function eh(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[ii(r.reference)];
-		if (i === void 0) throw new O("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[ai(r.reference)];
+		if (i === void 0) throw new k("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -8058,11 +8074,11 @@ async function Qm(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, zm), c = new Uint8Array(a.kdf.size);
-	if (s.external_init.length > 0 || s.reinit.length > 0) throw new O("Unsupported proposal");
+	}, Vm), c = new Uint8Array(a.kdf.size);
+	if (s.external_init.length > 0 || s.reinit.length > 0) throw new k("Unsupported proposal");
 	{
-		Km(await Vm(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Bm(s.group_context_extensions), [l, u] = await ih(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await jm(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		Jm(await Um(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Hm(s.group_context_extensions), [l, u] = await oh(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Nm(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -8078,14 +8094,14 @@ async function Qm(e, t, n, r, i, a) {
 		};
 	}
 }
-function $m(e, t) {
+function th(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[ii(n.pskId)];
-		if (e !== void 0 && ml(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (n.psktype === "external") return t[ai(n.pskId)];
+		if (e !== void 0 && gl(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function eh(e, t, n, r, i, a, o) {
-	let s = await sm(await cm(e.confirmedTranscriptHash, a, o), {
+async function nh(e, t, n, r, i, a, o) {
+	let s = await lm(await um(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -8097,34 +8113,34 @@ async function eh(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function th(e, t, n, r, i, a, o, s = Pm) {
-	return (await nh(e, t, n, r, i, a, o, s))[0];
+async function rh(e, t, n, r, i, a, o, s = Im) {
+	return (await ih(e, t, n, r, i, a, o, s))[0];
 }
-async function nh(e, t, n, r, i, a, o, s = Pm) {
-	let c = await Cu(t, i.hash), l = await bm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new k("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await jm(l.psks, r, i, u), p = await vm(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new k("Could not decode group info");
-	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new O("No prior state passed for resumption");
-	if (!yl(p.groupContext.extensions, t.leafNode.capabilities)) throw new pi("client does not support every extension in the GroupContext");
-	let m = Hp(p) ?? a;
-	if (m === void 0) throw new pi("No RatchetTree passed and no ratchet_tree extension");
+async function ih(e, t, n, r, i, a, o, s = Im) {
+	let c = await Tu(t, i.hash), l = await Sm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new mi("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await Nm(l.psks, r, i, u), p = await bm(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new mi("Could not decode group info");
+	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new k("No prior state passed for resumption");
+	if (!xl(p.groupContext.extensions, t.leafNode.capabilities)) throw new hi("client does not support every extension in the GroupContext");
+	let m = Wp(p) ?? a;
+	if (m === void 0) throw new hi("No RatchetTree passed and no ratchet_tree extension");
 	let h = m[Y(J(p.signer))];
-	if (h === void 0) throw new O("Could not find signer leafNode");
-	if (h.nodeType === "parent") throw new O("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new O("Could not validate credential");
-	if (!await Wp(p, h.leaf.signaturePublicKey, i.signature)) throw new mi("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Km(await Wm(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let g = xf(m, t.leafNode);
-	if (g === void 0) throw new O("Could not find own leaf when processing welcome");
+	if (h === void 0) throw new k("Could not find signer leafNode");
+	if (h.nodeType === "parent") throw new k("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new k("Could not validate credential");
+	if (!await Kp(p, h.leaf.signaturePublicKey, i.signature)) throw new gi("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new k("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	Jm(await Km(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let g = Cf(m, t.leafNode);
+	if (g === void 0) throw new k("Could not find own leaf when processing welcome");
 	let _ = {
 		leafIndex: g,
 		privateKeys: { [Y(g)]: n.hpkePrivateKey }
-	}, v = Yf(m, g, J(p.signer)), y = l.pathSecret === void 0 ? _ : wm(await Em(await Cm(m, v, l.pathSecret, i.kdf), g, i), _), [b, x] = await Jp(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Gp(p, l.joinerSecret, d, i)) throw new mi("Could not verify confirmation tag");
-	let ee = await im(X(m.length), x, i.kdf);
-	return si(x), si(l.joinerSecret), [{
+	}, v = Zf(m, g, J(p.signer)), y = l.pathSecret === void 0 ? _ : Em(await Om(await Tm(m, v, l.pathSecret, i.kdf), g, i), _), [b, x] = await Xp(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await qp(p, l.joinerSecret, d, i)) throw new gi("Could not verify confirmation tag");
+	let S = await om(X(m.length), x, i.kdf);
+	return ci(x), ci(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: m,
 		privatePath: y,
@@ -8132,13 +8148,13 @@ async function nh(e, t, n, r, i, a, o, s = Pm) {
 		confirmationTag: p.confirmationTag,
 		unappliedProposals: {},
 		keySchedule: b,
-		secretTree: ee,
+		secretTree: S,
 		historicalReceiverData: /* @__PURE__ */ new Map(),
 		groupActiveState: { kind: "active" },
 		clientConfig: s
 	}, p.extensions];
 }
-async function rh(e, t, n, r, i, a = Pm) {
+async function ah(e, t, n, r, i, a = Im) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -8149,14 +8165,14 @@ async function rh(e, t, n, r, i, a = Pm) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await Df(o, i.hash),
+		treeHash: await kf(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Km(await Hm(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Yp(u, i.kdf), f = await Ap(d.confirmationKey, c, i.hash), p = await im(1, await K(u, "encryption", i.kdf), i.kdf);
-	return si(u), {
+	Jm(await Wm(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Zp(u, i.kdf), f = await Mp(d.confirmationKey, c, i.hash), p = await om(1, await K(u, "encryption", i.kdf), i.kdf);
+	return ci(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -8170,52 +8186,52 @@ async function rh(e, t, n, r, i, a = Pm) {
 		clientConfig: a
 	};
 }
-async function ih(e, t, n, r, i, a, o) {
+async function oh(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new A("No sender index found for update proposal");
-		return Km(await Gm(a.update.leafNode, r, n, i, o)), Km(await Ym(e, a.update.leafNode, r)), ff(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Km(Zm(n.remove, e)), pf(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Km(await Xm(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = df(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [Ud(d), s.add.keyPackage]]];
+		return Jm(await qm(a.update.leafNode, r, n, i, o)), Jm(await Zm(e, a.update.leafNode, r)), mf(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Jm($m(n.remove, e)), hf(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Jm(await Qm(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = pf(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [Gd(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function ah(e, t, n, r) {
-	let i = await Lp(t, r);
+async function sh(e, t, n, r) {
+	let i = await zp(t, r);
 	return {
 		...e,
-		unappliedProposals: km(i, e.unappliedProposals, n, up(t.content.sender))
+		unappliedProposals: jm(i, e.unappliedProposals, n, fp(t.content.sender))
 	};
 }
-function oh(e) {
-	let t = Mm(e.historicalReceiverData, e.groupContext.epoch, {
+function ch(e) {
+	let t = Pm(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? sh(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? lh(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function sh(e, t) {
+function lh(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...rm(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...am(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var ch = (e) => {
+var uh = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Lc;
+		case "new_member_commit": return zc;
 	}
 };
-function lh(e) {
+function dh(e) {
 	switch (e) {
 		case "member": return F(U, (t) => ({
 			senderType: e,
@@ -8223,54 +8239,54 @@ function lh(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Pc({ senderType: e });
+		case "new_member_commit": return Ic({ senderType: e });
 	}
 }
-var uh = V([
-	bp,
-	Tp,
-	ch
+var fh = V([
+	Sp,
+	Dp,
+	uh
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), dh = R(xp, (e) => I([Dp(e.contentType), lh(e.sender.senderType)], (t, n) => ({
+]), ph = R(Cp, (e) => I([kp(e.contentType), dh(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function fh(e, t, n) {
+function mh(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return Sf(e, J(n.sender.leafIndex));
+		case "member": return wf(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = ph(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new O("Received external but no external_sender extension");
+			let e = hh(t.extensions, n.sender.senderIndex);
+			if (e === void 0) throw new k("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new O("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new O("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new k("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new k("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new O("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new O("Commit contains no update path");
+			if (n.contentType !== "commit") throw new k("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new k("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function ph(e, t) {
+function hh(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Fm(n.extensionData, 0);
-		if (e === void 0) throw new k("Could not decode ExternalSender");
+		let e = Lm(n.extensionData, 0);
+		if (e === void 0) throw new mi("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function mh(e, t, n, r) {
-	if (n.content.contentType === "application") throw new pi("Can't make an application message public");
+async function gh(e, t, n, r) {
+	if (n.content.contentType === "application") throw new hi("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Fp(e, {
-			contentTbs: yp(n.content, "mls_public_message", t),
+		let i = await Lp(e, {
+			contentTbs: xp(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -8286,13 +8302,13 @@ async function mh(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function hh(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new pi("Can't make an application message public");
-	if (r.senderType === "member" && !await Ip(e, {
-		contentTbs: yp(r.content, "mls_public_message", t),
+async function _h(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new hi("Can't make an application message public");
+	if (r.senderType === "member" && !await Rp(e, {
+		contentTbs: xp(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new mi("Could not verify membership");
-	if (!await Op(a === void 0 ? fh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new mi("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new gi("Could not verify membership");
+	if (!await Ap(a === void 0 ? mh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new gi("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -8300,15 +8316,15 @@ async function hh(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-var gh = () => {
+var vh = () => {
 	throw Error("mls: PrivateMessage is not supported");
 };
-async function _h(e, t) {
-	let { state: n, pskIndex: r = $m(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Rm(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = vh(n, o), f = await Qm(n, d, J(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new pi("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, v] = f.needsUpdatePath ? await Uf(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function yh(e, t) {
+	let { state: n, pskIndex: r = th(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Bm(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = bh(n, o), f = await eh(n, d, J(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new hi("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, v] = f.needsUpdatePath ? await Gf(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -8316,91 +8332,91 @@ async function _h(e, t) {
 	], y = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, b = {
 		...n.groupContext,
 		extensions: y
-	}, x = wm(v === void 0 ? n.privatePath : Tm(n.privatePath, await i.hpke.exportPrivateKey(v)), await Em(xm(_), n.privatePath.leafIndex, i)), ee = _.at(-1), S = ee === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Sm(h, q(ee.nodeIndex), ee.secret, i.kdf), { signature: C, framedContent: te } = await Mp(n.groupContext, u, {
+	}, x = Em(v === void 0 ? n.privatePath : Dm(n.privatePath, await i.hpke.exportPrivateKey(v)), await Om(Cm(_), n.privatePath.leafIndex, i)), S = _.at(-1), ee = S === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await wm(h, q(S.nodeIndex), S.secret, i.kdf), { signature: te, framedContent: C } = await Pp(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), ne = await eh(b, u, te, C, await Df(h, i.hash), n.confirmationTag, i.hash), re = await Xp(n.keySchedule.initSecret, S, ne, f.pskSecret, i.kdf), ie = await Ap(re.keySchedule.confirmationKey, ne.confirmedTranscriptHash, i.hash), [ae, oe, se] = await Ch(a, n, c, te, {
-		contentType: te.contentType,
-		signature: C,
-		confirmationTag: ie
-	}, i), ce = await yh(s, ne, ie, n, h, i, re, f, _, l), le = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, c, n.signaturePrivateKey, i.signature), w = await nh(b, u, C, te, await kf(h, i.hash), n.confirmationTag, i.hash), ne = await Qp(n.keySchedule.initSecret, ee, w, f.pskSecret, i.kdf), re = await Mp(ne.keySchedule.confirmationKey, w.confirmedTranscriptHash, i.hash), [ie, ae, oe] = await Th(a, n, c, C, {
+		contentType: C.contentType,
+		signature: te,
+		confirmationTag: re
+	}, i), se = await xh(s, w, re, n, h, i, ne, f, _, l), ce = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [ue, de] = oh(n), fe = {
-		groupContext: ne,
+	}, [le, ue] = ch(n), de = {
+		groupContext: w,
 		ratchetTree: h,
-		secretTree: await im(X(h.length), re.encryptionSecret, i.kdf),
-		keySchedule: re.keySchedule,
+		secretTree: await om(X(h.length), ne.encryptionSecret, i.kdf),
+		keySchedule: ne.keySchedule,
 		privatePath: x,
 		unappliedProposals: {},
-		historicalReceiverData: ue,
-		confirmationTag: ie,
+		historicalReceiverData: le,
+		confirmationTag: re,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: le,
+		groupActiveState: ce,
 		clientConfig: n.clientConfig
 	};
-	return si(S), si(re.encryptionSecret), si(re.joinerSecret), {
-		newState: fe,
-		welcome: ce,
-		commit: ae,
+	return ci(ee), ci(ne.encryptionSecret), ci(ne.joinerSecret), {
+		newState: de,
+		welcome: se,
+		commit: ie,
 		consumed: [
-			...se,
-			...de,
+			...oe,
+			...ue,
 			n.keySchedule.initSecret
 		]
 	};
 }
-function vh(e, t) {
+function bh(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: ai(e)
+		reference: oi(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function yh(e, t, n, r, i, a, o, s, c, l) {
-	let u = await _m(e ? await Sh(t, n, r, i, l, a) : await xh(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => bh(i, e, r, c, a, t, u, o, s))) : [];
+async function xh(e, t, n, r, i, a, o, s, c, l) {
+	let u = await ym(e ? await wh(t, n, r, i, l, a) : await Ch(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Sh(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function bh(e, t, n, r, i, a, o, s, c) {
-	let l = Yf(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await ym(await i.hpke.importPublicKey(a.initKey), o, {
+async function Sh(e, t, n, r, i, a, o, s, c) {
+	let l = Zf(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await xm(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Cu(a, i.hash),
+		newMember: await Tu(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function xh(e, t, n, r, i) {
-	return Up({
+async function Ch(e, t, n, r, i) {
+	return Gp({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function Sh(e, t, n, r, i, a) {
-	let o = z(sf)(r);
-	return await xh(e, t, n, [...i, {
+async function wh(e, t, n, r, i, a) {
+	let o = z(lf)(r);
+	return await Ch(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Ch(e, t, n, r, i, a) {
+async function Th(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -8410,13 +8426,13 @@ async function Ch(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await mh(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await gh(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await gh(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await vh(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -8431,26 +8447,26 @@ async function Ch(e, t, n, r, i, a) {
 		];
 	}
 }
-async function wh(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Xf(e, J(t.leafIndex), n, i);
-	for (let [e, n] of Th(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Eh(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Qf(e, J(t.leafIndex), n, i);
+	for (let [e, n] of Dh(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await Ad(i, "UpdatePathNode", z(jd)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await Md(i, "UpdatePathNode", z(Nd)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new A("No overlap between provided private keys and update path");
 }
-function Th(e, t) {
+function Dh(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var Eh = V([
+var Oh = V([
 	H,
-	Wc,
-	ep,
+	Kc,
+	np,
 	H,
 	H,
 	H
@@ -8461,10 +8477,10 @@ var Eh = V([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), Dh = I([
+]), kh = I([
 	U,
-	Gc,
-	tp,
+	qc,
+	rp,
 	U,
 	U,
 	U
@@ -8475,51 +8491,51 @@ var Eh = V([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), Oh = V([rp, uh], (e) => [e.wireformat, e.publicMessage]), kh = V([rp, pm], (e) => [e.wireformat, e.welcome]), Ah = V([rp, Eh], (e) => [e.wireformat, e.privateMessage]), jh = V([rp, Bp], (e) => [e.wireformat, e.groupInfo]), Mh = V([rp, yu], (e) => [e.wireformat, e.keyPackage]), Nh = (e) => {
+})), Ah = V([ap, fh], (e) => [e.wireformat, e.publicMessage]), jh = V([ap, hm], (e) => [e.wireformat, e.welcome]), Mh = V([ap, Oh], (e) => [e.wireformat, e.privateMessage]), Nh = V([ap, Hp], (e) => [e.wireformat, e.groupInfo]), Ph = V([ap, xu], (e) => [e.wireformat, e.keyPackage]), Fh = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Oh(e);
-		case "mls_welcome": return kh(e);
-		case "mls_private_message": return Ah(e);
-		case "mls_group_info": return jh(e);
-		case "mls_key_package": return Mh(e);
+		case "mls_public_message": return Ah(e);
+		case "mls_welcome": return jh(e);
+		case "mls_private_message": return Mh(e);
+		case "mls_group_info": return Nh(e);
+		case "mls_key_package": return Ph(e);
 	}
-}, Ph = R(ip, (e) => {
+}, Ih = R(op, (e) => {
 	switch (e) {
-		case "mls_public_message": return F(dh, (t) => ({
+		case "mls_public_message": return F(ph, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return F(mm, (t) => ({
+		case "mls_welcome": return F(gm, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return F(Dh, (t) => ({
+		case "mls_private_message": return F(kh, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return F(Vp, (t) => ({
+		case "mls_group_info": return F(Up, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return F(bu, (t) => ({
+		case "mls_key_package": return F(Su, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Fh = z(V([Tl, Nh], (e) => [e.version, e])), Ih = I([El, Ph], (e, t) => ({
+}), Lh = z(V([Dl, Fh], (e) => [e.version, e])), Rh = I([Ol, Ih], (e, t) => ({
 	...t,
 	version: e
-})), Lh = () => "accept";
+})), zh = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Rh(e, t, n, r, i = Lh) {
-	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
-	let a = await hh(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+async function Bh(e, t, n, r, i = zh) {
+	if (t.content.epoch < e.groupContext.epoch) throw new k("Cannot process message, epoch too old");
+	let a = await _h(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: up(a.content.sender)
+				senderLeafIndex: fp(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -8527,16 +8543,16 @@ async function Rh(e, t, n, r, i = Lh) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await ah(e, a, a.content.proposal, r.hash),
+			newState: await sh(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return zh(e, a, "mls_public_message", n, i, r);
+	return Vh(e, a, "mls_public_message", n, i, r);
 }
-async function zh(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await Qm(e, t.content.commit.proposals, o, r, !1, a), c = i({
+async function Vh(e, t, n, r, i, a) {
+	if (t.content.epoch !== e.groupContext.epoch) throw new k("Could not validate epoch");
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await eh(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -8548,10 +8564,10 @@ async function zh(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
-		Km(await Gm(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Km(await Ym(s.tree, t.content.commit.path.leafNode, n));
+		if (n === void 0) throw new k("Cannot verify commit leaf node because no commiter leaf index found");
+		Jm(await qm(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Jm(await Zm(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new k("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -8565,16 +8581,16 @@ async function zh(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Bh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [lf(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Df(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
-	let m = await eh(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Xp(h, d, m, s.pskSecret, a.kdf);
-	if (!await jp(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new mi("Could not verify confirmation tag");
-	let _ = await im(X(f.length), g.encryptionSecret, a.kdf), v = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, y = s.selfRemoved ? { kind: "removedFromGroup" } : v === void 0 ? { kind: "active" } : {
+	} : e.groupContext, [u, d, f] = await Hh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [df(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await kf(f, a.hash);
+	if (t.auth.contentType !== "commit") throw new k("Received content as commit, but not auth");
+	let m = await nh(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Qp(h, d, m, s.pskSecret, a.kdf);
+	if (!await Np(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new gi("Could not verify confirmation tag");
+	let _ = await om(X(f.length), g.encryptionSecret, a.kdf), v = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, y = s.selfRemoved ? { kind: "removedFromGroup" } : v === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: v
-	}, [b, x] = oh(e);
-	si(d), si(g.joinerSecret), si(g.encryptionSecret);
-	let ee = [...x, h];
+	}, [b, x] = ch(e);
+	ci(d), ci(g.joinerSecret), ci(g.encryptionSecret);
+	let S = [...x, h];
 	return {
 		newState: {
 			...e,
@@ -8589,19 +8605,19 @@ async function zh(e, t, n, r, i, a) {
 			groupActiveState: y
 		},
 		actionTaken: c,
-		consumed: ee
+		consumed: S
 	};
 }
-async function Bh(e, t, n, r, i, a, o, s) {
+async function Hh(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await Jf(n, J(t.leafIndex), e, r.hash), [c, l] = await Vh(s, i, J(t.leafIndex), {
+		let s = await Xf(n, J(t.leafIndex), e, r.hash), [c, l] = await Uh(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await Df(s, r.hash),
+			treeHash: await kf(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8611,9 +8627,9 @@ async function Bh(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = df(n, e.leafNode), c = Ud(s), l = await Jf(t, c, e, r.hash, !0), [u, d] = await Vh(l, i, c, {
+		let [t, s] = pf(n, e.leafNode), c = Gd(s), l = await Xf(t, c, e, r.hash, !0), [u, d] = await Uh(l, i, c, {
 			...a,
-			treeHash: await Df(l, r.hash),
+			treeHash: await kf(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8623,37 +8639,37 @@ async function Bh(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Vh(e, t, n, r, i, a, o) {
-	let s = await wh(e, t.privatePath, n, r, i, a, o), c = await Cm(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = wm(t.privatePath, await Em(c, t.privatePath.leafIndex, o)), u = c[Kd(X(e.length))];
+async function Uh(e, t, n, r, i, a, o) {
+	let s = await Eh(e, t.privatePath, n, r, i, a, o), c = await Tm(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Em(t.privatePath, await Om(c, t.privatePath.leafIndex, o)), u = c[Jd(X(e.length))];
 	if (u === void 0) throw new A("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
-var Hh = (e) => new Uint8Array(Fh(e));
-function Uh(e, t) {
-	let [n, r] = Ih(e, 0) ?? [];
+var Wh = (e) => new Uint8Array(Lh(e));
+function Gh(e, t) {
+	let [n, r] = Rh(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function Wh({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function Kh({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function Gh(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(Gh);
+function qh(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(qh);
 }
-var Kh = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function qh(e, t, n, r = null) {
+var Jh = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function Yh(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [n, r] of o) {
-			let i = Kh(e.ratchetTree[Number(n)]);
-			if (i && !v(await Ei(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
+			let i = Jh(e.ratchetTree[Number(n)]);
+			if (i && !b(await Oi(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new Jh({
+		return new Xh({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -8662,16 +8678,16 @@ async function qh(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw Gh([
+		throw qh([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		Gh(o);
+		qh(o);
 	}
 }
-var Jh = class {
+var Xh = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -8683,14 +8699,14 @@ var Jh = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...Wh(e.leaf)
+			...Kh(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [x((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [ee((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await qp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Yp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -8701,8 +8717,8 @@ var Jh = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Uh(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await _h({
+			add: { keyPackage: Gh(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await yh({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -8711,28 +8727,28 @@ var Jh = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Hh(r),
-			welcome: i ? Hh({
+			commit: Wh(r),
+			welcome: i ? Wh({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await qh(a, this.suite, this.privateKeys)
+			next: await Yh(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = Uh(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = Gh(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(n.epoch) !== this.epoch || !v(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(n.epoch) !== this.epoch || !b(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await Rh(this.state, t, Am, this.suite);
+		let { newState: r } = await Bh(this.state, t, Mm, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await qh(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
-		if (!o || !s || !v(o.credential, s.credential) || !v(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
+		let { leafIndex: i } = n.sender, a = await Yh(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		if (!o || !s || !b(o.credential, s.credential) || !b(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		Gh([
+		qh([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -8742,64 +8758,64 @@ var Jh = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function Yh(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Su(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function Zh(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await wu(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Wh(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Kh(e.leafNode);
 }
-async function Xh(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await wu({
+async function Qh(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await Eu({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [vi],
+		ciphersuites: [bi],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, Wl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, Kl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: Hh({
+		keyPackage: Wh({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => qh(await rh(t, r, i, [], e), e, a),
-		join: async (t) => qh(await th(Uh(t, "mls_welcome").welcome, r, i, Am, e), e, a),
-		erase: () => Gh(a),
-		renew: () => Xh(e, t, n)
+		createGroup: async (t) => Yh(await ah(t, r, i, [], e), e, a),
+		join: async (t) => Yh(await rh(Gh(t, "mls_welcome").welcome, r, i, Mm, e), e, a),
+		erase: () => qh(a),
+		renew: () => Qh(e, t, n)
 	};
 }
-async function Zh() {
-	let e = await Ti();
+async function $h() {
+	let e = await Di();
 	return {
-		newApplicant: async (t) => Xh(e, await e.signature.keygen(), t),
-		inspect: async (t) => Yh(Uh(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => Qh(e, await e.signature.keygen(), t),
+		inspect: async (t) => Zh(Gh(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/lib/e2ee/support.ts
-var Qh;
-function $h() {
-	return Qh ??= eg().catch((e) => (w("e2ee unsupported", String(e)), Qh = void 0, null)), Qh;
+var eg;
+function tg() {
+	return eg ??= ng().catch((e) => (T("e2ee unsupported", String(e)), eg = void 0, null)), eg;
 }
-async function eg() {
+async function ng() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await Zh();
-		return await e.inspect((await e.newApplicant(async () => m("self-test"))).keyPackage), e;
-	})(), kc()]);
+		let e = await $h();
+		return await e.inspect((await e.newApplicant(async () => g("self-test"))).keyPackage), e;
+	})(), jc()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: Oc
+		createFrames: Ac
 	};
 }
 // src/lib/e2ee/withholding.ts
-function tg(e, t) {
+function rg(e, t) {
 	let n = !1, r, i = () => {
 		let o = e.get().consent.pending.length > 0;
 		o !== n && (n = o, t("withhold", { withheld: o }).catch((e) => {
 			let { code: t, retryAfterMs: o } = a(e);
-			w("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, o || 1e3));
+			T("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, o || 1e3));
 		}));
 	}, o = e.subscribe(i);
 	return () => {
@@ -8807,12 +8823,12 @@ function tg(e, t) {
 	};
 }
 // src/lib/filekey.ts
-var ng = (e) => `recording file key ${e}`, rg = 200, ig = 6, ag = 2e4, og = [
+var ig = (e) => `recording file key ${e}`, ag = 200, og = 6, sg = 2e4, cg = [
 	150,
 	300,
 	1500,
 	3500
-], sg = 6e3, cg = class {
+], lg = 6e3, ug = class {
 	seen = !1;
 	intervalMs = 0;
 	hooks;
@@ -8828,20 +8844,20 @@ var ng = (e) => `recording file key ${e}`, rg = 200, ig = 6, ag = 2e4, og = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((og[e] ?? Infinity) + 2 * this.openMs, sg);
+		return Math.min((cg[e] ?? Infinity) + 2 * this.openMs, lg);
 	}
 	restart(e) {
-		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > ag && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > sg && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
-				w("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, rg * 2 ** this.doublings - rg / 2 + e);
-		}, this.intervalMs + rg / 2));
+				T("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
+			}, ag * 2 ** this.doublings - ag / 2 + e);
+		}, this.intervalMs + ag / 2));
 	}
 	stop() {
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, ig), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, og), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -8850,36 +8866,36 @@ var ng = (e) => `recording file key ${e}`, rg = 200, ig = 6, ag = 2e4, og = [
 			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
 		});
 	}
-}, lg = /* @__PURE__ */ new Map([
-	[Zs.takenOver, "replaced"],
-	[Zs.violation, "refused"],
-	[Zs.removed, "removed"],
-	[Zs.expired, "expired"],
-	[Zs.goingAway, "expired"]
-]), ug = [Ys, "sotto.keepalive"], dg = 6e3, fg = 15e3, pg = 10, mg = 3, hg = [1500, 3500], gg = 3e3, _g = 2e3, vg = 2e3, yg = 1e3, bg = [0, 100], xg = 5e3, Sg = 64, Cg = [
+}, dg = /* @__PURE__ */ new Map([
+	[$s.takenOver, "replaced"],
+	[$s.violation, "refused"],
+	[$s.removed, "removed"],
+	[$s.expired, "expired"],
+	[$s.goingAway, "expired"]
+]), fg = [Zs, "sotto.keepalive"], pg = 6e3, mg = 15e3, hg = 10, gg = 3, _g = [1500, 3500], vg = 3e3, yg = 2e3, bg = 2e3, xg = 1e3, Sg = [0, 100], Cg = 5e3, wg = 64, Tg = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], wg = /* @__PURE__ */ new Set([
+], Eg = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), Tg = [1012, Zs.moved];
-function Eg(e, t) {
-	let n = Cg[Math.min(e, Cg.length - 1)] ?? 0;
+]), Dg = [1012, $s.moved];
+function Og(e, t) {
+	let n = Tg[Math.min(e, Tg.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function Dg(e, t) {
-	let n = bg[e];
-	return n === void 0 ? Eg(e - bg.length, t) : Math.round(n * (.5 + t()));
+function kg(e, t) {
+	let n = Sg[e];
+	return n === void 0 ? Og(e - Sg.length, t) : Math.round(n * (.5 + t()));
 }
-function Og(e) {
-	return e.retryAfterMs > 0 || wg.has(e.code);
+function Ag(e) {
+	return e.retryAfterMs > 0 || Eg.has(e.code);
 }
-var kg = class {
+var jg = class {
 	url;
 	handler;
 	random;
@@ -8904,14 +8920,14 @@ var kg = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new cg({
-		open: () => new WebSocket(this.url, ug),
+	keepalive = new ug({
+		open: () => new WebSocket(this.url, fg),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
 		this.url = e, this.handler = t, this.random = n;
 	}
-	join(e, t = dg) {
+	join(e, t = pg) {
 		return new Promise((n, r) => {
 			this.state = "joining";
 			let a = (e) => {
@@ -8936,7 +8952,7 @@ var kg = class {
 			};
 			this.pending.set(o, s), this.connect(t, {
 				opened: () => this.send(o, s),
-				failed: (e) => a(new i("network", "", Tg.includes(e) ? 100 : 0))
+				failed: (e) => a(new i("network", "", Dg.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -8946,7 +8962,7 @@ var kg = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= Sg) {
+			if (this.pending.size >= wg) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -8963,13 +8979,13 @@ var kg = class {
 	}
 	nudge() {
 		if (this.awaitingTurn) return this.hurry();
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(gg);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(vg);
 	}
 	probe(e) {
 		this.ping(Math.min(this.extendTimeout(e) * 2 ** this.failedProbes, this.heartbeatMs));
 	}
 	extendTimeout(e) {
-		return Math.max(e, Math.min(pg * this.roundTripMs, fg));
+		return Math.max(e, Math.min(hg * this.roundTripMs, mg));
 	}
 	get heartbeatMs() {
 		return this.seat?.heartbeatMs || 1e4;
@@ -8993,34 +9009,34 @@ var kg = class {
 		n || this.detach(1e3);
 		let r;
 		try {
-			r = n ?? new WebSocket(this.url, ug);
+			r = n ?? new WebSocket(this.url, fg);
 		} catch {
 			t.failed(0);
 			return;
 		}
 		this.socket = r;
 		let i = (e, n) => {
-			w("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
+			T("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
 		}, a = (e) => {
 			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
 				this.timeouts++, i("timeout", 0);
 			}, e);
 		}, o = () => {
-			a(this.state === "joining" ? fg : this.extendTimeout(dg)), t.opened(r);
+			a(this.state === "joining" ? mg : this.extendTimeout(pg)), t.opened(r);
 		};
 		if (r.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === r && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, xg) * this.random()) : i(t, 0);
+			t === "" ? this.socket === r && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Cg) * this.random()) : i(t, 0);
 		}, r.onclose = (e) => i("closed", e.code), n) return o();
 		let s = Date.now();
 		r.onopen = () => {
-			this.keepalive.addOpenTime(Date.now() - s), this.roundTripMs = (Date.now() - s) / mg, o();
+			this.keepalive.addOpenTime(Date.now() - s), this.roundTripMs = (Date.now() - s) / gg, o();
 		}, a(e);
 	}
 	getResumeOpenTimeout() {
-		if (!this.keepalive.seen) return this.extendTimeout(hg[this.timeouts] ?? dg);
+		if (!this.keepalive.seen) return this.extendTimeout(_g[this.timeouts] ?? pg);
 		let e = this.keepalive.getOpenTimeout(this.timeouts);
-		return this.timeouts < bg.length ? e : this.extendTimeout(e);
+		return this.timeouts < Sg.length ? e : this.extendTimeout(e);
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -9038,11 +9054,11 @@ var kg = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = lg.get(e);
+		let n = dg.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > yg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > xg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, xg) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Cg) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9050,7 +9066,7 @@ var kg = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, Dg(this.attempt++, this.random));
+		let n = Math.max(e, kg(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -9062,12 +9078,12 @@ var kg = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), this.resumedAt = Date.now(), w("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), this.resumedAt = Date.now(), T("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						w("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, bg.length)), Og(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						T("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, Sg.length)), Ag(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9079,7 +9095,7 @@ var kg = class {
 				}));
 			},
 			failed: (e) => {
-				let t = lg.get(e);
+				let t = dg.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -9118,8 +9134,8 @@ var kg = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(vg), this.watchRequests();
-		}, _g));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(bg), this.watchRequests();
+		}, yg));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9147,7 +9163,7 @@ var kg = class {
 		};
 		a();
 	}
-}, Ag = 1e4, jg = 4e3, Mg = 100, Ng = class {
+}, Mg = 1e4, Ng = 4e3, Pg = 100, Fg = class {
 	url;
 	name;
 	hooks;
@@ -9189,7 +9205,7 @@ var kg = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Ys);
+		let t = new WebSocket(this.url, Zs);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -9200,7 +9216,7 @@ var kg = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Math.min(jg * 2 ** this.tries, fg)), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Math.min(Ng * 2 ** this.tries, mg)), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -9209,17 +9225,17 @@ var kg = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Ag);
+		}, Mg);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (w("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (T("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Og(e) || this.tries >= Mg) return this.end(e);
-			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Dg(this.tries++, Math.random)));
+			if (!Ag(e) || this.tries >= Pg) return this.end(e);
+			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, kg(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -9230,7 +9246,7 @@ var kg = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Pg = 1e3, Fg = class {
+}, Ig = 1e3, Lg = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -9259,38 +9275,38 @@ var kg = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Pg));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Ig));
 		}
 	}
 	update(e) {
 		if (!e || this.stopped.signal.aborted) return;
 		let t = this.current;
-		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (w("server address changed", this.current), this.moved());
+		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (T("server address changed", this.current), this.moved());
 	}
-}, Ig = 2e3, Lg = 1e5, Rg = .3, zg = 3, Bg = 30, Vg = 150, Hg = 1e4, Ug = class {
+}, Rg = 2e3, zg = 1e5, Bg = .3, Vg = 3, Hg = 30, Ug = 150, Wg = 1e4, Gg = class {
 	congested = 0;
-	hold = Bg;
+	hold = Hg;
 	remaining = 0;
 	get maxBitrate() {
-		return this.remaining > 0 ? Hg : void 0;
+		return this.remaining > 0 ? Wg : void 0;
 	}
 	update({ availableOutgoingBitrate: e = Infinity, currentRoundTripTime: t = 0 }) {
-		this.remaining > 0 ? this.remaining = e > 2 * Lg ? 0 : this.remaining - 1 : (this.congested = e < Lg && t > Rg ? this.congested + 1 : 0, this.congested < zg || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, Vg)));
+		this.remaining > 0 ? this.remaining = e > 2 * zg ? 0 : this.remaining - 1 : (this.congested = e < zg && t > Bg ? this.congested + 1 : 0, this.congested < Vg || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, Ug)));
 	}
 	async watch(e, t, n) {
 		for (; e.signalingState !== "closed";) {
 			let e = this.maxBitrate, r = [...(await t()?.getStats().catch(() => void 0))?.values() ?? []].find((e) => e.availableOutgoingBitrate !== void 0);
-			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, Ig));
+			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, Rg));
 		}
 	}
-}, Wg = class {
+}, Kg = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
 	sections = /* @__PURE__ */ new Map();
 	wanted = /* @__PURE__ */ new Map();
 	serverAddress;
-	audioLimit = new Ug();
+	audioLimit = new Gg();
 	chain = Promise.resolve();
 	end = () => {};
 	ended = new Promise((e) => {
@@ -9301,11 +9317,11 @@ var kg = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && Dc
-		}), this.serverAddress = new Fg(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.pc.oniceconnectionstatechange = () => {
-			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), w("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+			...t.frames && kc
+		}), this.serverAddress = new Lg(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.pc.oniceconnectionstatechange = () => {
+			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), T("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
-			w("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
+			T("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
 		};
 	}
 	async answer(e) {
@@ -9359,7 +9375,7 @@ var kg = class {
 				iceServers: e
 			});
 		} catch (e) {
-			w("setConfiguration refused", String(e));
+			T("setConfiguration refused", String(e));
 		}
 	}
 	transceiver(e) {
@@ -9371,7 +9387,7 @@ var kg = class {
 	}
 	async limitAudio() {
 		let e = this.sender("microphone"), t = e?.getParameters(), n = t?.encodings?.[0], { maxBitrate: r } = this.audioLimit;
-		e && t && n && n.maxBitrate !== r && (w("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => w("setParameters refused", String(e))));
+		e && t && n && n.maxBitrate !== r && (T("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => T("setParameters refused", String(e))));
 	}
 	async tune(e) {
 		let t = this.sender(e);
@@ -9379,25 +9395,25 @@ var kg = class {
 		if (!t || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Ue(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = We(e, r.length, {
 			width: i,
 			height: a
 		}, o);
-		for (let e of s) e.maxBitrate = Math.min(e.maxBitrate, (t.track && ze.get(t.track)) ?? Infinity);
+		for (let e of s) e.maxBitrate = Math.min(e.maxBitrate, (t.track && Be.get(t.track)) ?? Infinity);
 		r.forEach((e, t) => Object.assign(e, s[t]));
 		let c = this.hooks.modeFor(e);
 		c && r.length === 1 && Object.assign(r[0], { scalabilityMode: c }), e === "screen" && (n.degradationPreference = "maintain-resolution");
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			w("setParameters refused", String(e));
+			T("setParameters refused", String(e));
 		}
 	}
 	after(e) {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Gg = 12e3, Kg = 5e3, qg = 6, Jg = class {
+}, qg = 12e3, Jg = 5e3, Yg = 6, Xg = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -9411,7 +9427,7 @@ var kg = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Gg);
+				this.wasConnected || this.later(qg);
 				break;
 			case "connected":
 			case "completed":
@@ -9434,26 +9450,26 @@ var kg = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, w("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Kg);
+		this.asking || this.stopped || (this.asking = !0, T("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
+			this.asking = !1, this.connected || this.later(Jg);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > qg ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Yg ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Yg = {
+}, Zg = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Xg = 200, Zg = 1e3, Qg = 16;
-function $g(e, t) {
+}, Qg = 200, $g = 1e3, e_ = 16;
+function t_(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Yg);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Zg);
 	return n;
 }
-var e_ = class {
+var n_ = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -9469,7 +9485,7 @@ var e_ = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Xg - performance.now() : Xg);
+		this.schedule(n ? this.sentAt + Qg - performance.now() : Qg);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -9477,7 +9493,7 @@ var e_ = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = t_(t, n), i = this.told.get(t);
+			let r = r_(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -9489,21 +9505,21 @@ var e_ = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Xs.tracksPerRequest) {
-			let n = e.slice(t, t + Xs.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Qs.tracksPerRequest) {
+			let n = e.slice(t, t + Qs.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
 	}
 	failed(e, t) {
-		if (w("view failed", t.code), t.code !== "session_gone") {
+		if (T("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Zg);
+			this.schedule(t.retryAfterMs || $g);
 		}
 	}
 };
-function t_(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Qg) * Qg, Xs.viewPixels), a = {
+function r_(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / e_) * e_, Qs.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -9511,7 +9527,7 @@ function t_(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var n_ = {
+var i_ = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -9520,7 +9536,7 @@ var n_ = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, r_ = 1, i_ = 4e3, a_ = 3e5, o_ = 3, s_ = /* @__PURE__ */ new Set([
+}, a_ = 1, o_ = 4e3, s_ = 3e5, c_ = 3, l_ = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -9534,11 +9550,11 @@ var n_ = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), c_ = 6, l_ = 2, u_ = 5e3, d_ = 1500, f_ = 500, p_ = (e) => new Promise((t) => setTimeout(t, e)), m_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", h_ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), u_ = 6, d_ = 2, f_ = 5e3, p_ = 1500, m_ = 500, h_ = (e) => new Promise((t) => setTimeout(t, e)), g_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", __ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), g_ = class {
+].includes(e), v_ = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	store;
@@ -9567,7 +9583,7 @@ var n_ = {
 	resumeGrace;
 	stay = 0;
 	constructor(e, t, n, r, i) {
-		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new Ot(e, r.asksConsent);
+		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new kt(e, r.asksConsent);
 	}
 	get peer() {
 		return this.peerNow;
@@ -9580,14 +9596,14 @@ var n_ = {
 		for (let r = this.entry.pass(n), o = 0, s = 0;;) {
 			let n = Date.now();
 			try {
-				return await this.openSession(r, s > 0 ? fg : void 0);
+				return await this.openSession(r, s > 0 ? mg : void 0);
 			} catch (c) {
 				if (t !== this.stay) throw new i("interrupted");
 				let l = a(c);
 				if (l.code === "lobby") r = await this.knock();
-				else if (m_(l) && o++ < c_) await p_(Math.max(l.retryAfterMs, Dg(o, Math.random)));
-				else if (e && h_(l)) await this.countDown(l.retryAfterMs);
-				else if (l.code === "network" && Date.now() - n > u_ && s++ < l_) w("join timed out");
+				else if (g_(l) && o++ < u_) await h_(Math.max(l.retryAfterMs, kg(o, Math.random)));
+				else if (e && __(l)) await this.countDown(l.retryAfterMs);
+				else if (l.code === "network" && Date.now() - n > f_ && s++ < d_) T("join timed out");
 				else throw c;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -9598,16 +9614,16 @@ var n_ = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await p_(e % 1e3 || 1e3);
+		}), await h_(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Ng(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Fg(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? r_ : void 0,
+			e2ee: this.encrypts ? a_ : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -9631,10 +9647,10 @@ var n_ = {
 	async openSession(e, t) {
 		let n = this.stay, { room: r, name: o } = this.store.get(), s = await this.entry.token(r, o);
 		n === this.stay && this.publishing.applyToken(s);
-		let [c, l] = await Promise.all([this.publishing.publications(), $h()]);
+		let [c, l] = await Promise.all([this.publishing.publications(), tg()]);
 		if (n !== this.stay) throw new i("interrupted");
 		if (!l && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let u = (e) => this.signaling === d && this.event(e), d = new kg(this.entry.socket, {
+		let u = (e) => this.signaling === d && this.event(e), d = new jg(this.entry.socket, {
 			joined: (e) => this.joined(d, e, c, l),
 			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, u),
 			status: (e) => this.signaling === d && this.status(e),
@@ -9650,9 +9666,9 @@ var n_ = {
 			callMember: this.entry.findCallMember?.(),
 			...e && { pass: e },
 			...l && {
-				e2ee: r_,
+				e2ee: a_,
 				features: [
-					...ut,
+					...dt,
 					"call-resumption",
 					"viewers-2"
 				]
@@ -9670,7 +9686,7 @@ var n_ = {
 	async ask(e, t) {
 		let n = this.encryption?.text ?? this.plain;
 		if (!n) throw new i("session_gone");
-		let r = this.encryption?.telephones, [a, o] = rt({
+		let r = this.encryption?.telephones, [a, o] = it({
 			type: e,
 			...t
 		}, this.store.get().knocks);
@@ -9704,11 +9720,11 @@ var n_ = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + Xs.tracksPerRequest),
+				knocks: i.slice(a, a + Qs.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += Xs.tracksPerRequest) < i.length);
+		while ((a += Qs.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -9732,7 +9748,7 @@ var n_ = {
 		await this.ask("chat", {
 			text: e,
 			everywhere: t,
-			archivable: it(this.store.get())
+			archivable: at(this.store.get())
 		});
 	}
 	async editLine(e, t) {
@@ -9773,11 +9789,11 @@ var n_ = {
 	}
 	async sendFileKey(e, t, n) {
 		if (!this.encryption) throw new i("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, ng(t), n);
+		let r = await this.encryption.connectors.seal(e, ig(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
-			sealed: y(r)
+			sealed: x(r)
 		});
 	}
 	async stopRecording() {
@@ -9802,12 +9818,12 @@ var n_ = {
 	joined(e, t, n, r) {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
-		if (Nt(a ? Ft(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		w("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new e_((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Jg({
+		if (Pt(a ? It(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
+		T("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new n_((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Xg({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < o_ ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < c_ ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && ["new", "connecting"].includes(l.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -9817,23 +9833,23 @@ var n_ = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let s = this.encryption ? null : new Ct(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Wg(t.iceServers, {
+		let s = this.encryption ? null : new wt(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Kg(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => c(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(l),
 			iceState: (e) => this.peerNow === l && o.ice(e),
-			serverMoved: () => e.probe(f_),
+			serverMoved: () => e.probe(m_),
 			failed: () => o.server("failed")
 		});
-		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = tg(this.store, (t, n) => e.request(t, n));
+		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = rg(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
 		this.store.dispatch({
 			type: "joined",
 			reply: t
 		}), this.encryption && a ? this.encryption.start(a) : this.store.dispatch({
 			type: "encryption",
-			update: Wt(a)
+			update: Gt(a)
 		}), s?.start(a ? "client" : "policy", (e) => l.setTrack(e, c(this.publishing.trackFor(e)))), this.publishing.attach({
 			setTrack: (e, t) => l.setTrack(e, c(t)),
 			mute: (t, n) => e.request("mute", {
@@ -9847,7 +9863,7 @@ var n_ = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new xc(t, this.store, n, {
+		return new Cc(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -9855,7 +9871,7 @@ var n_ = {
 			entered: this.entry.observeEpochs?.(),
 			unencryptable: (e) => this.publishing.stopUnencryptable(e),
 			failed: (t) => {
-				w("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				T("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			}
 		});
 	}
@@ -9871,23 +9887,23 @@ var n_ = {
 				this.counts.offers++, this.answer(e);
 				return;
 			case "media":
-				w("media", e.state), this.recovery?.server(e.state);
+				T("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				w("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				T("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				yn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				bn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && yn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && bn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -9901,11 +9917,11 @@ var n_ = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), i_);
+				}), o_);
 				return;
 			}
 			case "moved":
-				w("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.playSound();
+				T("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.playSound();
 				break;
 			case "role":
 				this.entry.keep(t.room, e.pass), e.role === t.role ? this.hooks.linksReset?.() : this.hooks.role(e.role);
@@ -9929,10 +9945,10 @@ var n_ = {
 		this.subscribe();
 	}
 	readHistory(e) {
-		Ie(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
+		Le(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => w("no history", a(e).code));
+		}), (e) => T("no history", a(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -9941,36 +9957,36 @@ var n_ = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			w("offer", e.number);
+			T("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), w("answered", e.number);
+				}), T("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
 				let n = a(e);
-				w("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				T("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
 	show() {
-		this.views?.show($g(this.store.get(), this.sizes));
+		this.views?.show(t_(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
 			let e = this.signaling;
 			if (!e || this.encryption?.started === !1) return;
-			let t = new Set((this.entry.selectTracks ?? xn)(this.store.get()));
+			let t = new Set((this.entry.selectTracks ?? Sn)(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Xs.tracksPerRequest) {
-				let r = n.slice(t, t + Xs.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Qs.tracksPerRequest) {
+				let r = n.slice(t, t + Qs.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
-					if (w("subscribe failed", a(t).code), this.signaling !== e) return;
+					if (T("subscribe failed", a(t).code), this.signaling !== e) return;
 					for (let e of r) this.subscribed.delete(e);
 					let { code: n, retryAfterMs: i } = a(t);
 					(n === "rate_limited" || n === "internal") && setTimeout(() => this.subscribe(), i || 1e3);
@@ -9993,13 +10009,13 @@ var n_ = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), d_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), p_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
 	}
 	lost(e) {
-		switch (w("session lost", e), e) {
+		switch (T("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -10021,8 +10037,8 @@ var n_ = {
 			type: "media",
 			media: "connecting"
 		});
-		let s = Date.now() + a_;
-		await p_(e);
+		let s = Date.now() + s_;
+		await h_(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -10031,9 +10047,9 @@ var n_ = {
 			} catch (r) {
 				if (t !== this.stay) return;
 				let i = a(r);
-				if (w("rejoin failed", i.code), i.code === "room_closed") return this.over("ended");
-				if (s_.has(i.code) || i.problem === "application_token" || Date.now() > s) return this.over("failed", i.problem);
-				h_(i) && n !== "closing" ? await this.countDown(i.retryAfterMs) : await p_(Math.max(i.retryAfterMs, Eg(e, Math.random)));
+				if (T("rejoin failed", i.code), i.code === "room_closed") return this.over("ended");
+				if (l_.has(i.code) || i.problem === "application_token" || Date.now() > s) return this.over("failed", i.problem);
+				__(i) && n !== "closing" ? await this.countDown(i.retryAfterMs) : await h_(Math.max(i.retryAfterMs, Og(e, Math.random)));
 			}
 		}
 	}
@@ -10053,12 +10069,12 @@ var n_ = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, __ = {
+}, y_ = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function v_(e, t) {
-	for (let n of (t && __[e]) ?? []) {
+async function b_(e, t) {
+	for (let n of (t && y_[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -10079,7 +10095,7 @@ async function v_(e, t) {
 	return "";
 }
 // src/lib/store.ts
-function y_(e, t) {
+function x_(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10101,7 +10117,7 @@ function y_(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var b_ = class {
+var S_ = class {
 	video;
 	live;
 	shown = "";
@@ -10110,20 +10126,20 @@ var b_ = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), S_(this.video, null), !n)) return;
-		S_(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), w_(this.video, null), !n)) return;
+		w_(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function x_(e, { mode: t }) {
+function C_(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function S_(e, t) {
+function w_(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var C_ = class {
+var T_ = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10201,7 +10217,7 @@ var C_ = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = w_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = E_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10214,7 +10230,7 @@ var C_ = class {
 		this.changed(e);
 	}
 };
-function w_({ video: e, width: t, height: n }) {
+function E_({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10225,25 +10241,25 @@ function w_({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var T_ = {
+var D_ = {
 	meeting: !1,
 	call: !1
-}, E_ = !1, D_ = null, O_ = !1;
-function k_(e, t = "meeting") {
-	T_[t] !== e && (T_[t] = e, E_ = T_.meeting || T_.call, A_());
+}, O_ = !1, k_ = null, A_ = !1;
+function j_(e, t = "meeting") {
+	D_[t] !== e && (D_[t] = e, O_ = D_.meeting || D_.call, M_());
 }
-async function A_() {
-	O_ || (E_ ? D_ || document.hidden || !("wakeLock" in navigator) || (O_ = !0, D_ = await navigator.wakeLock.request("screen").catch(() => null), O_ = !1, D_?.addEventListener("release", () => {
-		D_ = null;
-	}), E_ || await A_()) : (await D_?.release().catch(() => void 0), D_ = null));
+async function M_() {
+	A_ || (O_ ? k_ || document.hidden || !("wakeLock" in navigator) || (A_ = !0, k_ = await navigator.wakeLock.request("screen").catch(() => null), A_ = !1, k_?.addEventListener("release", () => {
+		k_ = null;
+	}), O_ || await M_()) : (await k_?.release().catch(() => void 0), k_ = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void A_());
+globalThis.document?.addEventListener("visibilitychange", () => void M_());
 // src/lib/captions/passages.ts
-var j_ = 330;
-function M_(e) {
-	return (mt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
+var N_ = 330;
+function P_(e) {
+	return (ht(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var N_ = class {
+var F_ = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -10254,7 +10270,7 @@ var N_ = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = M_(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = P_(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -10266,7 +10282,7 @@ var N_ = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), j_) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), N_) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -10278,24 +10294,24 @@ var N_ = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function P_() {
+function I_() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function F_(e) {
-	return await P_()?.available({
+async function L_(e) {
+	return await I_()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function I_(e) {
-	return await P_()?.install({
+async function R_(e) {
+	return await I_()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function L_(e, t, n, r) {
-	let i = P_();
+function z_(e, t, n, r) {
+	let i = I_();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -10320,16 +10336,16 @@ function L_(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var R_ = 500, z_ = 3, B_ = 20, V_ = 6e4, H_ = /* @__PURE__ */ new Set([
+var B_ = 500, V_ = 3, H_ = 20, U_ = 6e4, W_ = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), U_ = (e) => new Promise((t) => setTimeout(t, e)), W_ = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function G_({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), G_ = (e) => new Promise((t) => setTimeout(t, e)), K_ = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function q_({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var K_ = class {
+var J_ = class {
 	context;
 	language;
 	onFailure;
@@ -10341,7 +10357,7 @@ var K_ = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, F_(t).then((t) => {
+		this.context = e, this.language = t, this.onFailure = n, L_(t).then((t) => {
 			t !== "available" && this.fail(new i("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
@@ -10354,8 +10370,8 @@ var K_ = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		W_(e) && t !== this.announcement.sender && this.announce(t);
-		let n = W_(e) && this.announcement.isAccepted && G_(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		K_(e) && t !== this.announcement.sender && this.announce(t);
+		let n = K_(e) && this.announcement.isAccepted && q_(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -10370,21 +10386,21 @@ var K_ = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && W_(this.context.store.get()) && this.fail(a(e));
+			this.announcement === t && K_(this.context.store.get()) && this.fail(a(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new N_((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new F_((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let a = U_(R_ << r), o = await L_(e, this.language, n, (e, n) => {
+			let a = G_(B_ << r), o = await z_(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = o ? r + 1 : 0, r === z_) return this.fail(new i("speech_failed", o));
+			if (t.finish(), r = o ? r + 1 : 0, r === V_) return this.fail(new i("speech_failed", o));
 			await a;
 		}
 	}
@@ -10392,7 +10408,7 @@ var K_ = class {
 		let { store: n, room: r } = this.context, o = performance.now(), s = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - o < V_ : s++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - o < U_ : s++ === 0);
 		}, async () => {
 			if (!this.announcement.isAccepted) throw new i("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - o);
@@ -10403,7 +10419,7 @@ var K_ = class {
 				language: this.language
 			});
 		}).catch((e) => {
-			w("caption dropped", a(e).code), a(e).code === "forbidden" && this.fail(a(e));
+			T("caption dropped", a(e).code), a(e).code === "forbidden" && this.fail(a(e));
 		});
 	}
 	async repeatRequest(e, t) {
@@ -10412,11 +10428,11 @@ var K_ = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = a(e);
-			if (n === B_ || !H_.has(t)) throw e;
-			await U_(Math.max(r, n * 1e3));
+			if (n === H_ || !W_.has(t)) throw e;
+			await G_(Math.max(r, n * 1e3));
 		}
 	}
-}, q_ = class {
+}, Y_ = class {
 	context;
 	own = null;
 	stops = 0;
@@ -10432,26 +10448,26 @@ var K_ = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await F_(e) !== "available" && !await I_(e)) throw new i("speech_unavailable");
-		n === this.stops && (this.own = new K_(this.context, e, t));
+		if (await L_(e) !== "available" && !await R_(e)) throw new i("speech_unavailable");
+		n === this.stops && (this.own = new J_(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, J_ = "sotto data 1", Y_ = 6e4, X_ = 3e4, Z_ = 12, Q_ = 64, $_ = new TextDecoder("utf-8", {
+}, X_ = "sotto data 1", Z_ = 6e4, Q_ = 3e4, $_ = 12, ev = 64, tv = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), ev = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function tv({ mls: e }, { label: t, sender: n }, r) {
-	return h(m(J_), e.authenticator, _(m(t)), _(m(n)), r);
+}), nv = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function rv({ mls: e }, { label: t, sender: n }, r) {
+	return _(g(X_), e.authenticator, y(g(t)), y(g(n)), r);
 }
-async function nv(e, t, n) {
+async function iv(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(Z_)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, Q_), r.subarray(Q_)], o = await crypto.subtle.importKey("raw", new Uint8Array(ev(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
-	if (!await crypto.subtle.verify("Ed25519", o, i, tv(e, t, a))) throw Error("invalid signature");
-	let s = new C(a), [c, l, u] = [
+		iv: n.take($_)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, ev), r.subarray(ev)], o = await crypto.subtle.importKey("raw", new Uint8Array(nv(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
+	if (!await crypto.subtle.verify("Ed25519", o, i, rv(e, t, a))) throw Error("invalid signature");
+	let s = new w(a), [c, l, u] = [
 		s.integer(6),
 		s.bytes16(),
 		s.bytes16()
@@ -10459,20 +10475,20 @@ async function nv(e, t, n) {
 	if (l.length > 128 || s.left > 6e4) throw Error("too large");
 	return {
 		sequence: c,
-		topic: $_.decode(l),
-		to: $_.decode(u),
+		topic: tv.decode(l),
+		to: tv.decode(u),
 		payload: s.take(s.left)
 	};
 }
-var rv = class {
+var av = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", m(J_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", g(X_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), X_), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), Q_), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -10483,45 +10499,45 @@ var rv = class {
 		return new Set(Array.from(this.epochs.get(e)?.members.values() ?? [], ({ participant: e }) => e));
 	}
 	isEarly(e) {
-		return e.length >= 4 && new C(e).integer(4) > this.newest;
+		return e.length >= 4 && new w(e).integer(4) > this.newest;
 	}
 	async seal(e, t, { topic: n, to: r, payload: a }) {
 		let o = this.epochs.get(e);
 		if (!o) throw new i("e2ee_no_key");
-		if (r && !ev(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
-		let s = h(g(++this.sequence, 6), _(m(n)), _(m(r)), a), c = await o.mls.sign(tv(o, t, s)), l = crypto.getRandomValues(new Uint8Array(Z_));
-		return h(g(e, 4), l, new Uint8Array(await crypto.subtle.encrypt({
+		if (r && !nv(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
+		let s = _(v(++this.sequence, 6), y(g(n)), y(g(r)), a), c = await o.mls.sign(rv(o, t, s)), l = crypto.getRandomValues(new Uint8Array($_));
+		return _(v(e, 4), l, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: l
-		}, o.key, h(c, s))));
+		}, o.key, _(c, s))));
 	}
 	async open(e, t) {
-		let n = new C(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
+		let n = new w(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await nv(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await iv(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(ev(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(nv(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, iv = 59e3, av = 16, ov = 16 << 20, sv = 6e4;
-async function* cv(e) {
+}, ov = 59e3, sv = 16, cv = 16 << 20, lv = 6e4;
+async function* uv(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
-			let t = typeof e.value == "string" ? m(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += iv) yield t.subarray(e, e + iv);
+			let t = typeof e.value == "string" ? g(e.value) : new Uint8Array(e.value);
+			for (let e = 0; e < t.length; e += ov) yield t.subarray(e, e + ov);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var lv = class {
+var dv = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= av;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= sv;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new i("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -10532,7 +10548,7 @@ var lv = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: ov }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: cv }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -10547,7 +10563,7 @@ var lv = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), sv);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), lv);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new i("interrupted", t)), this.remove(e);
@@ -10555,35 +10571,35 @@ var lv = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, uv = 8, dv = new TextDecoder("utf-8", { ignoreBOM: !0 }), fv = () => crypto.getRandomValues(new Uint8Array(uv));
-function pv(e) {
-	let t = m(e);
+}, fv = 8, pv = new TextDecoder("utf-8", { ignoreBOM: !0 }), mv = () => crypto.getRandomValues(new Uint8Array(fv));
+function hv(e) {
+	let t = g(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new i("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
-	return _(t);
+	return y(t);
 }
-function mv(e, t) {
+function gv(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
-	let n = typeof e == "string" ? m(e) : new Uint8Array(e);
+	let n = typeof e == "string" ? g(e) : new Uint8Array(e);
 	if (n.length > t) throw new i("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function hv(e, t) {
+function _v(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function gv(e, t, n) {
+function vv(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var _v = class {
+var yv = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new lv();
+	streams = new dv();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -10597,10 +10613,10 @@ var _v = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		hv(n, i), pv(e), await this.channels.send({
+		_v(n, i), hv(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: mv(t, Y_)
+			payload: gv(t, Z_)
 		}, r);
 	}
 	flush() {
@@ -10615,10 +10631,10 @@ var _v = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new i("bad_request", "a request needs a recipient");
-		let a = fv(), o = h(a, pv(t), mv(n, iv)), s;
+		let a = mv(), o = _(a, hv(t), gv(n, ov)), s;
 		try {
 			return await new Promise((n, c) => {
-				s = setTimeout(() => c(new i("timeout", `no answer to ${t}`)), r), this.pending.set(e + x(a), (e, r) => {
+				s = setTimeout(() => c(new i("timeout", `no answer to ${t}`)), r), this.pending.set(e + ee(a), (e, r) => {
 					e === "not_found" ? c(new i(e, `the recipient has no handler for ${t}`)) : e ? c(new i("internal", `the recipient's handler for ${t} failed`)) : n(r);
 				}), this.channels.send({
 					topic: "sotto.request",
@@ -10627,31 +10643,31 @@ var _v = class {
 				}).catch(c);
 			});
 		} finally {
-			clearTimeout(s), this.pending.delete(e + x(a));
+			clearTimeout(s), this.pending.delete(e + ee(a));
 		}
 	}
 	onRequest(e, t) {
-		return gv(this.requestHandlers, e, t);
+		return vv(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		hv(n, r);
-		let a = fv(), o = (e, ...t) => this.channels.send({
+		_v(n, r);
+		let a = mv(), o = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
-			payload: h(a, ...t)
+			payload: _(a, ...t)
 		});
-		await o("stream", pv(e), mv(t instanceof File ? t.name : "", iv));
+		await o("stream", hv(e), gv(t instanceof File ? t.name : "", ov));
 		let { interruptions: s } = this.channels, c = 0;
 		try {
-			for await (let e of cv(t instanceof Blob ? t.stream() : t)) if (await o("chunk", g(c++, 4), e), this.channels.interruptions !== s) break;
+			for await (let e of uv(t instanceof Blob ? t.stream() : t)) if (await o("chunk", v(c++, 4), e), this.channels.interruptions !== s) break;
 			if (this.channels.interruptions !== s) throw new i("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
-			throw o("chunk", g(c + 1, 4)).catch(() => void 0), e;
+			throw o("chunk", v(c + 1, 4)).catch(() => void 0), e;
 		}
-		await o("chunk", g(c, 4));
+		await o("chunk", v(c, 4));
 	}
 	onStream(e, t) {
-		return gv(this.streamHandlers, e, t);
+		return vv(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -10659,13 +10675,13 @@ var _v = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new C(r), a = i.take(uv);
-		if (t === "sotto.chunk") return this.streams.append(n, x(a), i.integer(4), i.take(i.left));
-		let [o, s] = [dv.decode(i.bytes16()), dv.decode(i.take(i.left))];
-		t === "sotto.response" && this.pending.get(n + x(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
+		let i = new w(r), a = i.take(fv);
+		if (t === "sotto.chunk") return this.streams.append(n, ee(a), i.integer(4), i.take(i.left));
+		let [o, s] = [pv.decode(i.bytes16()), pv.decode(i.take(i.left))];
+		t === "sotto.response" && this.pending.get(n + ee(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
-		let l = this.streams.open(n, x(a));
+		let l = this.streams.open(n, ee(a));
 		queueMicrotask(() => c({
 			from: n,
 			name: s,
@@ -10675,26 +10691,26 @@ var _v = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = mv(await i?.(r, e) ?? "", iv);
+			o = gv(await i?.(r, e) ?? "", ov);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
 		await this.channels.send({
 			topic: "sotto.response",
 			to: e,
-			payload: h(t, _(m(a)), o)
+			payload: _(t, y(g(a)), o)
 		}).catch(() => void 0);
 	}
-}, vv = {
+}, bv = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, yv = 262144, bv = 16 << 20, xv = 15e3, Sv = 1e4, Cv = 20;
-function wv(e) {
+}, xv = 262144, Sv = 16 << 20, Cv = 15e3, wv = 1e4, Tv = 20;
+function Ev(e) {
 	return new Promise((t) => {
-		setTimeout(t, Cv), e && (e.onbufferedamountlow = t);
+		setTimeout(t, Tv), e && (e.onbufferedamountlow = t);
 	});
 }
-var Tv = class {
+var Dv = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -10711,7 +10727,7 @@ var Tv = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new rv();
+		let e = this.cipher = new av();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -10724,22 +10740,22 @@ var Tv = class {
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? vv.lossy : vv.reliable, r = performance.now() + xv, a = t ? 0 : performance.now() + Sv;
+		let n = t ? bv.lossy : bv.reliable, r = performance.now() + Cv, a = t ? 0 : performance.now() + wv;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < a);) {
 				if (performance.now() > r) throw new i("network", "the data channel was not writable within 15 seconds");
-				await wv(this.channels.get(n));
+				await Ev(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
 		let { interruptions: e } = this;
-		return this.enqueue(vv.reliable, async () => {
-			let t = this.channels.get(vv.reliable), { peer: n } = this.room, r = performance.now() + xv;
+		return this.enqueue(bv.reliable, async () => {
+			let t = this.channels.get(bv.reliable), { peer: n } = this.room, r = performance.now() + Cv;
 			if (t) {
 				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
 					if (performance.now() > r) throw new i("network", "the server did not take the queued data within 15 seconds");
-					await wv();
+					await Ev();
 				}
 				if (!n || this.room.peer !== n) throw new i("session_gone");
 				if (this.interruptions !== e) throw new i("interrupted", "a failover may have lost queued data");
@@ -10763,8 +10779,8 @@ var Tv = class {
 		if (s.policy === "off") throw new i("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!c) throw new i("e2ee_unsupported");
 		let l = this.obtainChannel(e);
-		if (l?.readyState !== "open" || l.bufferedAmount > yv) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(J_);
+		if (l?.readyState !== "open" || l.bufferedAmount > xv) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(X_);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new i("e2ee_consent");
 		if (n && this.hasJoiningRecipient(c, u, t.to)) return !1;
 		let f = await c.seal(u, {
@@ -10777,18 +10793,18 @@ var Tv = class {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === vv.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = yv / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === bv.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = xv / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + Sv, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await wv();
+		let n = performance.now() + wv, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await Ev();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(vv).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(bv).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await wv();
+			for (; t.isEarly(e) && performance.now() < i;) await Ev();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -10801,17 +10817,17 @@ var Tv = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(vv.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > bv) {
+		n.startsWith(bv.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > Sv) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + xv;
+			let t = performance.now() + Cv;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, Ev = class {
+}, Ov = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10819,20 +10835,20 @@ var Tv = class {
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Aa(e), ka(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Ma(e), ja(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), Pa(r);
+		this.oHash.update(r), Ia(r);
 	}
 	update(e) {
-		return ja(this), this.iHash.update(e), this;
+		return Na(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		ja(this), ka(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Na(this), ja(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -10849,31 +10865,31 @@ var Tv = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, Dv = (e, t, n) => new Ev(e, t).update(n).digest();
-Dv.create = (e, t) => new Ev(e, t);
+}, kv = (e, t, n) => new Ov(e, t).update(n).digest();
+kv.create = (e, t) => new Ov(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function Ov(e, t, n) {
-	return Aa(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Dv(e, n, t);
+function Av(e, t, n) {
+	return Ma(e), n === void 0 && (n = new Uint8Array(e.outputLen)), kv(e, n, t);
 }
-var kv = /* @__PURE__ */ Uint8Array.of(0), Av = /* @__PURE__ */ Uint8Array.of();
-function jv(e, t, n, r = 32) {
-	Aa(e), Oa(r, "length");
+var jv = /* @__PURE__ */ Uint8Array.of(0), Mv = /* @__PURE__ */ Uint8Array.of();
+function Nv(e, t, n, r = 32) {
+	Ma(e), Aa(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Av : ka(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Dv.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) kv[0] = e + 1, c.update(e === 0 ? Av : l).update(n).update(kv).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Pa(l, kv), o.slice(0, r);
+	n === void 0 ? n = Mv : ja(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = kv.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) jv[0] = e + 1, c.update(e === 0 ? Mv : l).update(n).update(jv).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Ia(l, jv), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Mv(e, t, n) {
+function Pv(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Nv(e, t, n) {
+function Fv(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Pv = class {
+var Iv = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10885,27 +10901,27 @@ var Pv = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Fa(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = La(this.buffer);
 	}
 	update(e) {
-		ja(this), ka(e);
+		Na(this), ja(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = Fa(e);
+				let t = La(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		ja(this), Ma(e, this), this.finished = !0;
+		Na(this), Pa(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, Pa(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, Ia(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = Fa(e), s = this.outputLen;
+		let o = La(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -10925,7 +10941,7 @@ var Pv = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Fv = /* @__PURE__ */ Uint32Array.from([
+}, Lv = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10934,7 +10950,7 @@ var Pv = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Iv = /* @__PURE__ */ Uint32Array.from([
+]), Rv = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -10999,7 +11015,7 @@ var Pv = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), Lv = /* @__PURE__ */ new Uint32Array(64), Rv = class extends Pv {
+]), zv = /* @__PURE__ */ new Uint32Array(64), Bv = class extends Iv {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -11020,112 +11036,112 @@ var Pv = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Lv[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) zv[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Lv[e - 15], n = Lv[e - 2], r = Ia(t, 7) ^ Ia(t, 18) ^ t >>> 3, i = Ia(n, 17) ^ Ia(n, 19) ^ n >>> 10;
-			Lv[e] = i + Lv[e - 7] + r + Lv[e - 16] | 0;
+			let t = zv[e - 15], n = zv[e - 2], r = Ra(t, 7) ^ Ra(t, 18) ^ t >>> 3, i = Ra(n, 17) ^ Ra(n, 19) ^ n >>> 10;
+			zv[e] = i + zv[e - 7] + r + zv[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Ia(o, 6) ^ Ia(o, 11) ^ Ia(o, 25), u = l + t + Mv(o, s, c) + Iv[e] + Lv[e] | 0, d = (Ia(n, 2) ^ Ia(n, 13) ^ Ia(n, 22)) + Nv(n, r, i) | 0;
+			let t = Ra(o, 6) ^ Ra(o, 11) ^ Ra(o, 25), u = l + t + Pv(o, s, c) + Rv[e] + zv[e] | 0, d = (Ra(n, 2) ^ Ra(n, 13) ^ Ra(n, 22)) + Fv(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Pa(Lv);
+		Ia(zv);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), Pa(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), Ia(this.buffer);
 	}
-}, zv = class extends Rv {
-	A = Fv[0] | 0;
-	B = Fv[1] | 0;
-	C = Fv[2] | 0;
-	D = Fv[3] | 0;
-	E = Fv[4] | 0;
-	F = Fv[5] | 0;
-	G = Fv[6] | 0;
-	H = Fv[7] | 0;
+}, Vv = class extends Bv {
+	A = Lv[0] | 0;
+	B = Lv[1] | 0;
+	C = Lv[2] | 0;
+	D = Lv[3] | 0;
+	E = Lv[4] | 0;
+	F = Lv[5] | 0;
+	G = Lv[6] | 0;
+	H = Lv[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Bv = /* @__PURE__ */ Va(() => new zv(), /* @__PURE__ */ Ha(1)), { subtle: Vv } = crypto, Hv = {
+}, Hv = /* @__PURE__ */ Ua(() => new Vv(), /* @__PURE__ */ Wa(1)), { subtle: Uv } = crypto, Wv = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Uv = {
+}, Gv = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Wv = 1, Gv = 204800, Kv = 7948800, qv = 16, Jv = 25, Yv = 16, Xv = (e, t) => m(`sotto ${e} 1 ${t}`), Zv = g(0, 1);
-async function Qv(e, t, n) {
-	let r = new C(t);
-	if (r.integer(1) !== Hv.identity) throw S();
+}, Kv = 1, qv = 204800, Jv = 7948800, Yv = 16, Xv = 25, Zv = 16, Qv = (e, t) => g(`sotto ${e} 1 ${t}`), $v = v(0, 1);
+async function ey(e, t, n) {
+	let r = new w(t);
+	if (r.integer(1) !== Wv.identity) throw C();
 	let a = r.bytes16(), o = r.integer(1);
-	if (o < 1 || o > 5) throw S();
+	if (o < 1 || o > 5) throw C();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await da(s, e.roots, n);
+	let l = await pa(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await ca(l, h(Xv(e.service, "identity"), Zv, a), c)) throw new i("untrusted", "invalid identity signature");
-	let u = new C(a);
-	if (u.integer(1) !== Wv) throw S();
+	if (!await ua(l, _(Qv(e.service, "identity"), $v, a), c)) throw new i("untrusted", "invalid identity signature");
+	let u = new w(a);
+	if (u.integer(1) !== Kv) throw C();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw S();
+		if (m.has(e)) throw C();
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Kv) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Jv) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await ee(a),
+		hash: await te(a),
 		until: p * 1e3,
 		keys: m,
 		chain: s
 	};
 }
-async function $v(e) {
-	if (e.keys.has(1) && await Co()) return {
+async function ty(e) {
+	if (e.keys.has(1) && await To()) return {
 		suite: 1,
-		kem: yo
+		kem: xo
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: mo
+		kem: go
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function ey(e, t, n) {
-	let r = await n.generate(), i = h(g(Hv.open, 1), g(Wv, 1), g(t, 2), e.hash), { enc: a, context: o } = await ma(n, fa, e.keys.get(t), h(Xv(e.service, "open"), Zv, i)), s = h(i, _(a), _(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function ny(e, t, n) {
+	let r = await n.generate(), i = _(v(Wv.open, 1), v(Kv, 1), v(t, 2), e.hash), { enc: a, context: o } = await ga(n, ma, e.keys.get(t), _(Qv(e.service, "open"), $v, i)), s = _(i, y(a), y(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => ty(e.service, n, r, c, s, t)
+		finish: (t) => ry(e.service, n, r, c, s, t)
 	};
 }
-async function ty(e, t, n, r, a, o) {
-	let s = new C(o);
-	if (s.integer(1) !== Hv.accept) throw S();
-	let c = s.take(qv), l = s.bytes16(), u = s.take(32);
+async function ry(e, t, n, r, a, o) {
+	let s = new w(o);
+	if (s.integer(1) !== Wv.accept) throw C();
+	let c = s.take(Yv), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await ny(e, r, await (await ha(t, pa, n, l, h(Xv(e, "accept"), Zv, await ee(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
-	if (!v(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new ry(e, c, d.binding, d.toService, d.toClient);
+	let d = await iy(e, r, await (await _a(t, ha, n, l, _(Qv(e, "accept"), $v, await te(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	if (!b(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
+	return new ay(e, c, d.binding, d.toService, d.toClient);
 }
-async function ny(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [g(e.length, 4), e]), o = await ee(h(Xv(e, "transcript"), Zv, ...a)), s = Ov(Bv, n, t);
+async function iy(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [v(e.length, 4), e]), o = await te(_(Qv(e, "transcript"), $v, ...a)), s = Av(Hv, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => jv(Bv, s, h(Xv(e, t), Zv, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Vv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Nv(Hv, s, _(Qv(e, t), $v, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Uv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -11138,7 +11154,7 @@ async function ny(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var ry = class {
+var ay = class {
 	id;
 	binding;
 	service;
@@ -11150,17 +11166,17 @@ var ry = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = h(g(Hv.data, 1), this.id, g(this.sent++, 8));
-		if (t.length + e.length + Yv > Gv) throw new i("too_large");
-		return h(t, new Uint8Array(await Vv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = _(v(Wv.data, 1), this.id, v(this.sent++, 8));
+		if (t.length + e.length + Zv > qv) throw new i("too_large");
+		return _(t, new Uint8Array(await Uv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Jv);
-		if (!v(t, h(g(Hv.data, 1), this.id, g(this.came++, 8)))) throw S();
+		let t = e.slice(0, Xv);
+		if (!b(t, _(v(Wv.data, 1), this.id, v(this.came++, 8)))) throw C();
 		try {
-			return new Uint8Array(await Vv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Jv)));
+			return new Uint8Array(await Uv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Xv)));
 		} catch {
-			throw S();
+			throw C();
 		}
 	}
 	parameters(e, t, n) {
@@ -11170,21 +11186,21 @@ var ry = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: h(Xv(this.service, "frame"), Zv, g(e, 1), n)
+			additionalData: _(Qv(this.service, "frame"), $v, v(e, 1), n)
 		};
 	}
 };
-function iy(e) {
-	let t = m(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
+function oy(e) {
+	let t = g(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var ay = 2e4, oy = 6e4, sy = 33e5, cy = class extends i {
+var sy = 2e4, cy = 6e4, ly = 33e5, uy = class extends i {
 	reason;
 	constructor(e) {
-		super(e === Uv.busy ? "busy" : e === Uv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Gv.busy ? "busy" : e === Gv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, ly = class {
+}, dy = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -11212,7 +11228,7 @@ var ay = 2e4, oy = 6e4, sy = 33e5, cy = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Hv.reset) throw new cy(t[t.length - 1] ?? 0);
+		if (t[0] === Wv.reset) throw new uy(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -11223,7 +11239,7 @@ var ay = 2e4, oy = 6e4, sy = 33e5, cy = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, uy = class {
+}, fy = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -11237,7 +11253,7 @@ var ay = 2e4, oy = 6e4, sy = 33e5, cy = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < sy;
+		return !this.over && Date.now() - this.since < ly;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -11245,7 +11261,7 @@ var ay = 2e4, oy = 6e4, sy = 33e5, cy = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(iy(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(oy(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -11256,14 +11272,14 @@ var ay = 2e4, oy = 6e4, sy = 33e5, cy = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Hv.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), oy));
+				let e = await this.session.open(await this.frames.expect(Wv.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), cy));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, dy = class {
+}, py = class {
 	way;
 	peer = null;
 	line = null;
@@ -11284,11 +11300,11 @@ var ay = 2e4, oy = 6e4, sy = 33e5, cy = class extends i {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + ay;
+		let n = Date.now() + sy;
 		for (let r = 0;; r++) {
-			let a = await py(n, this.open()), o = a.received;
+			let a = await hy(n, this.open()), o = a.received;
 			try {
-				return await py(n, a.ask(typeof e == "function" ? await e() : e));
+				return await hy(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -11305,33 +11321,33 @@ var ay = 2e4, oy = 6e4, sy = 33e5, cy = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof cy) || t.reason !== Uv.identity || e > 0) throw t;
+			if (!(t instanceof uy) || t.reason !== Gv.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new ly(o);
-			await py(Date.now() + ay, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Hv.identify])), this.peer = await Qv(n, await e.expect(Hv.identity), Date.now()));
-			let { suite: t, kem: a } = await $v(this.peer), s = await ey(this.peer, t, a);
+			let e = new dy(o);
+			await hy(Date.now() + sy, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Wv.identify])), this.peer = await ey(n, await e.expect(Wv.identity), Date.now()));
+			let { suite: t, kem: a } = await ty(this.peer), s = await ny(this.peer, t, a);
 			e.send(s.frame);
-			let c = new uy(e, await s.finish(await e.expect(Hv.accept)), i);
+			let c = new fy(e, await s.finish(await e.expect(Wv.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function fy(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new ly(n(e, t));
+async function my(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new dy(n(e, t));
 	try {
-		return await py(Date.now() + ay, r.opened().then(() => (r.send(new Uint8Array([Hv.identify])), r.expect(Hv.identity))));
+		return await hy(Date.now() + sy, r.opened().then(() => (r.send(new Uint8Array([Wv.identify])), r.expect(Wv.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function py(e, t) {
+async function hy(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -11342,15 +11358,15 @@ async function py(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function my(e) {
+function gy(e) {
 	return e.startsWith("b_");
 }
-var hy = class extends i {}, gy = class {
+var _y = class extends i {}, vy = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new dy({
+		this.domain = e.domain, this.asking = new py({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -11368,9 +11384,9 @@ var hy = class extends i {}, gy = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw _y(r);
+			throw yy(r);
 		}
-		throw _y({
+		throw yy({
 			status: r,
 			headers: i,
 			body: a
@@ -11384,16 +11400,16 @@ var hy = class extends i {}, gy = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = fs());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = ms());
 		let s = await this.asking.ask(async () => {
-			let a = r && await ds(r, {
+			let a = r && await ps(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: fs(),
+				id: ms(),
 				method: e,
 				path: t,
 				headers: {
@@ -11410,37 +11426,37 @@ var hy = class extends i {}, gy = class {
 		};
 	}
 };
-function _y({ headers: e, body: t }) {
+function yy({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new hy(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new _y(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var vy = 16, yy = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => y((await ee(h(m(e), g(0, 1), t))).subarray(0, vy))));
-async function by(e) {
-	return (await yy(e)).join(".");
+var by = 16, xy = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await te(_(g(e), v(0, 1), t))).subarray(0, by))));
+async function Sy(e) {
+	return (await xy(e)).join(".");
 }
-function xy(e) {
-	return Sy(e, async (e, t) => t);
+function Cy(e) {
+	return wy(e, async (e, t) => t);
 }
-async function Sy({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Cy(e, n) : e, c = new gy(s, r, i);
+async function wy({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Ty(e, n) : e, c = new vy(s, r, i);
 	try {
-		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(b(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(S(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await by(s),
+				fingerprint: await Sy(s),
 				basis: o
 			},
-			keys: n.map(b),
+			keys: n.map(S),
 			clockOffsetMs: r
 		});
 	} finally {
 		c.close();
 	}
 }
-async function Cy(e, t) {
-	let n = await yy(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function Ty(e, t) {
+	let n = await xy(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -11448,12 +11464,12 @@ async function Cy(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function wy(e) {
-	let t = await Ty(e);
+async function Ey(e) {
+	let t = await Dy(e);
 	if (t?.pin === "differs") throw new i("identity_changed");
 	return t?.service ?? null;
 }
-async function Ty(e) {
+async function Dy(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -11466,15 +11482,15 @@ async function Ty(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return Ey(Dy(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	return Oy(ky(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function Ey(e, t) {
+async function Oy(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await ky(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await jy(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -11488,30 +11504,30 @@ async function Ey(e, t) {
 		pinned: i
 	};
 }
-function Dy(e) {
+function ky(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => b(String(e)))
+		roots: n.map((e) => S(String(e)))
 	};
 }
-function Oy(e, t) {
-	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => v(e, t)));
+function Ay(e, t) {
+	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => b(e, t)));
 }
-async function ky({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Ay(await ee(e))))];
+async function jy({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => My(await te(e))))];
 }
-function Ay(e) {
-	return x(e).toUpperCase().replace(/..(?=.)/g, "$&:");
+function My(e) {
+	return ee(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function jy(e, t) {
-	let n = await Sy(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function Ny(e, t) {
+	let n = await wy(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: a } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!a) throw new i("no_keys");
 		return {
-			...Dy(a),
+			...ky(a),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -11519,10 +11535,10 @@ async function jy(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await fy(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await my(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await Qv({
+			chain: (await ey({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -11533,9 +11549,9 @@ async function jy(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function My(e, t) {
+function Py(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await wy((e, t) => fetch(n + String(e), t));
+		let e = await Ey((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
 		return {
 			known: e,
@@ -11546,15 +11562,15 @@ function My(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => xy(await r()),
-		fetchKmsTrust: async (e) => jy(await r(), e)
+		fetchIssuer: async () => Cy(await r()),
+		fetchKmsTrust: async (e) => Ny(await r(), e)
 	};
 }
-function Ny(e, t) {
+function Fy(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function Py(e, t = e) {
-	if (e.readyState === "ended") throw new we("missing", "the track has ended");
+function Iy(e, t = e) {
+	if (e.readyState === "ended") throw new Te("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
 	let r = setInterval(() => {
@@ -11566,7 +11582,7 @@ function Py(e, t = e) {
 	}, 100);
 	return n;
 }
-var Fy = class extends Te {
+var Ly = class extends Ee {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -11579,13 +11595,13 @@ var Fy = class extends Te {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: Py(r),
+			device: Iy(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => Py(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => Iy(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -11597,8 +11613,8 @@ var Fy = class extends Te {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				Ny(e, t.kind);
-				let n = Py(e, t);
+				Fy(e, t.kind);
+				let n = Iy(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -11607,22 +11623,22 @@ var Fy = class extends Te {
 				throw i.abort(), n.aborted || reportError(e), e;
 			}
 		}).catch((e) => {
-			throw new we("processor", e);
+			throw new Te("processor", e);
 		});
 	}
 };
 // sdk/src/origin.ts
-function Iy(e) {
+function Ry(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof i) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new i("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new i("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/audio.ts
-var Ly = [
+var zy = [
 	523.25,
 	659.25,
 	783.99
-], Ry = 1400, zy = class {
+], By = 1400, Vy = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -11647,44 +11663,44 @@ var Ly = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		Ae() && await document.createElement("audio").setSinkId(e), be("speaker", e), await Promise.all([...this.sinks.values()].map((e) => Vy(e)));
+		je() && await document.createElement("audio").setSinkId(e), xe("speaker", e), await Promise.all([...this.sinks.values()].map((e) => Uy(e)));
 	}
 	async updateSpeaker() {
-		let e = (await je()).speaker.some((e) => e.id === ye("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => Vy(t, e)));
+		let e = (await Me()).speaker.some((e) => e.id === be("speaker"));
+		await Promise.all([...this.sinks.values()].map((t) => Uy(t, e)));
 	}
-	async chime(e = Ly) {
+	async chime(e = zy) {
 		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = document.createElement("audio");
-		await Vy(r);
+		await Uy(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Ry)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, By)), r.srcObject = null, await t.close();
 	}
 	add(e) {
 		let t = document.createElement("audio");
 		return t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await Vy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await Uy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, By = /* @__PURE__ */ new WeakMap();
-async function Vy(e, t = !0) {
-	if (!Ae()) return;
-	let n = Promise.resolve(By.get(e)).then(() => {
-		let n = t ? ye("speaker") : "";
+}, Hy = /* @__PURE__ */ new WeakMap();
+async function Uy(e, t = !0) {
+	if (!je()) return;
+	let n = Promise.resolve(Hy.get(e)).then(() => {
+		let n = t ? be("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	By.set(e, n), await n, By.get(e) !== n && await By.get(e);
+	Hy.set(e, n), await n, Hy.get(e) !== n && await Hy.get(e);
 }
 // sdk/src/playback.ts
-var Hy = (e, t) => `${e}/${t}`, Uy = class extends zy {
+var Wy = (e, t) => `${e}/${t}`, Gy = class extends Vy {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -11698,7 +11714,7 @@ var Hy = (e, t) => `${e}/${t}`, Uy = class extends zy {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, Hy(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, Wy(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
@@ -11706,7 +11722,7 @@ var Hy = (e, t) => `${e}/${t}`, Uy = class extends zy {
 	}
 };
 // sdk/src/trackstats.ts
-function Wy(e, t) {
+function Ky(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -11725,7 +11741,7 @@ function Wy(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function Gy(e, t) {
+function qy(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -11734,15 +11750,15 @@ function Gy(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var Ky = [
+var Jy = [
 	"microphone",
 	"camera",
 	"screen"
-], qy = 1e3;
-function Jy(e, t = [...Ky, "screen-audio"]) {
+], Yy = 1e3;
+function Xy(e, t = [...Jy, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var Yy = class {
+var Zy = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -11751,45 +11767,45 @@ var Yy = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: a, publishing: o } = this.parts;
-		Jy(e, n ? ["screen"] : Ky), Ny(t, e === "microphone" ? "audio" : "video"), n && Ny(n, "audio");
-		for (let t of n ? [e, "screen-audio"] : [e]) if (!Ie(r.get(), t)) throw new i("forbidden", `the token does not allow the source ${t}`);
+		Xy(e, n ? ["screen"] : Jy), Fy(t, e === "microphone" ? "audio" : "video"), n && Fy(n, "audio");
+		for (let t of n ? [e, "screen-audio"] : [e]) if (!Le(r.get(), t)) throw new i("forbidden", `the token does not allow the source ${t}`);
 		let s = n ? [t, n] : [t];
 		if (a.supplied.set(e, s), this.closeSource(e), this.followTracks(e, t, s), e !== "screen" && t.enabled || await o.set(e, !1), t.enabled && (a.supplied.get(e) === s && await o.set(e, !0), !r.get().own[e].on)) throw new i("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		Jy(e, Ky), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		Xy(e, Jy), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		Jy(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		Xy(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: a } = this.parts;
-		if (Jy(t), n && !Ie(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
+		if (Xy(t), n && !Le(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
 		let o = this.subscribing.then(async () => {
-			this.subscriptions.set(Hy(e, t), n), a.subscribe();
+			this.subscriptions.set(Wy(e, t), n), a.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && a.peer && await a.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = o.catch(() => void 0), await o;
 	}
 	setVolume(e, t, n) {
-		if (Jy(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(Hy(e, t), n), this.parts.playback.applyVolumes();
+		if (Xy(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(Wy(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		Jy(t);
+		Xy(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = Gy(n, r);
-		await new Promise((e) => setTimeout(e, qy));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? Wy(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = qy(n, r);
+		await new Promise((e) => setTimeout(e, Yy));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? Ky(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Ie(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(Hy(e, t)) ?? this.parts.autoSubscribe;
+		let t = Le(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(Wy(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	handleEnded(e) {
@@ -11822,11 +11838,11 @@ var Yy = class {
 	}
 };
 // sdk/src/meeting.ts
-async function Xy(e) {
-	let t = new Zy(e);
+async function Qy(e) {
+	let t = new $y(e);
 	return await t.join(), t;
 }
-var Zy = class {
+var $y = class {
 	tracks;
 	data;
 	captions;
@@ -11850,7 +11866,7 @@ var Zy = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: d, subscribe: f, dispatch: p } = y_(sn(n, "en"), cn);
+		let { get: d, subscribe: f, dispatch: p } = x_(cn(n, "en"), ln);
 		this.store = {
 			get: d,
 			subscribe: f,
@@ -11858,11 +11874,11 @@ var Zy = class {
 		}, p({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new Fy((e) => void this.tracks.handleEnded(e));
+		}), this.media = new Ly((e) => void this.tracks.handleEnded(e));
 		let m = navigator.mediaCapabilities;
-		this.publishing = new Re(this.store, this.media, {
+		this.publishing = new ze(this.store, this.media, {
 			codec: s,
-			scalability: v_(s, m?.encodingInfo.bind(m)),
+			scalability: b_(s, m?.encodingInfo.bind(m)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -11872,11 +11888,11 @@ var Zy = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), Ze(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new Uy(this.speakers, this.store), this.stay = new g_(this.store, this.publishing, this.sinks, {
-			socket: xe(e),
+		}), Qe(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new Gy(this.speakers, this.store), this.stay = new v_(this.store, this.publishing, this.sinks, {
+			socket: Se(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: My(e, u),
+			identity: Py(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -11887,31 +11903,31 @@ var Zy = class {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, n_), this.tracks = new Yy({
+		}, i_), this.tracks = new Zy({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new q_({
+		}), this.captions = new Y_({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.channels = new Tv(this.store, this.stay, a), this.data = new _v(this.channels), f((e) => {
-			this.draw(e), k_(e.screen === "meeting"), this.emit("change", this);
+		}), this.channels = new Dv(this.store, this.stay, a), this.data = new yv(this.channels), f((e) => {
+			this.draw(e), j_(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new C_((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new T_((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(Iy(this.server));
+			await this.stay.enter().catch(Ry(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -11957,10 +11973,10 @@ var Zy = class {
 		return this.store.get().role;
 	}
 	get participants() {
-		return Qt(this.store.get());
+		return $t(this.store.get());
 	}
 	get people() {
-		return bn(this.store.get());
+		return xn(this.store.get());
 	}
 	get knocks() {
 		return this.store.get().knocks;
@@ -11975,7 +11991,7 @@ var Zy = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return $y(this.store.get());
+		return tb(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -11988,16 +12004,16 @@ var Zy = class {
 		return this.store.get().own;
 	}
 	set(e, t) {
-		return t && !Ie(this.store.get(), e) ? Promise.reject(new i("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
+		return t && !Le(this.store.get(), e) ? Promise.reject(new i("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
 	}
 	devices() {
-		return je();
+		return Me();
 	}
 	async use(e, { id: t }) {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = Qy(t, n), i = new b_(e, (t) => {
+		let r = eb(t, n), i = new S_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -12005,7 +12021,7 @@ var Zy = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Cn(this.store.get()), Qy(e, t))?.track ?? null;
+		return this.find(wn(this.store.get()), eb(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -12032,7 +12048,7 @@ var Zy = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", $y(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", tb(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -12052,10 +12068,10 @@ var Zy = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = Cn(e);
+		let t = wn(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(x_(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(C_(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -12069,35 +12085,35 @@ var Zy = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: Zy,
-	Tracks: Yy,
-	DataExchange: _v,
-	Captions: q_
+	Meeting: $y,
+	Tracks: Zy,
+	DataExchange: yv,
+	Captions: Y_
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var Qy = (e, t) => t === "screen" ? `${e}/screen` : e, $y = ({ link: e, media: t }) => ({
+var eb = (e, t) => t === "screen" ? `${e}/screen` : e, tb = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function eb({ server: e, room: t, hostToken: n }) {
-	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(Iy(e))).hostToken;
+async function nb({ server: e, room: t, hostToken: n }) {
+	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(Ry(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var tb = {
+var rb = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, nb = 18e5, rb = class {
+}, ib = 18e5, ab = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < nb || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < ib || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -12112,8 +12128,8 @@ var tb = {
 			at: Date.now()
 		});
 	}
-}, ib = (e) => Math.min(6e4, 1e3 * e / 3);
-function ab(e, t, n = globalThis) {
+}, ob = (e) => Math.min(6e4, 1e3 * e / 3);
+function sb(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -12125,7 +12141,7 @@ function ab(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var ob = 100, sb = 20, cb = class {
+var cb = 100, lb = 20, ub = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -12143,7 +12159,7 @@ var ob = 100, sb = 20, cb = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === ob) {
+		if (!this.collecting || this.collecting.uris.length === cb) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -12153,7 +12169,7 @@ var ob = 100, sb = 20, cb = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, sb)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, lb)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -12162,25 +12178,25 @@ var ob = 100, sb = 20, cb = class {
 		}
 	}
 };
-function lb(e, t) {
-	let n = new cb(`kms://${e}/keys/`, async (e) => {
+function db(e, t) {
+	let n = new ub(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function ub(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new cb(n, async (e) => {
+function fb(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new ub(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
-			resourceIds: y(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
-		}), i = new Set(x(b(String(n))).match(/.{32}/g));
+			resourceIds: x(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
+		}), i = new Set(ee(S(String(n))).match(/.{32}/g));
 		return new Map(e.filter((e) => i.has(r(e))).map((e) => [e, !0]));
 	});
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var db = {
+var pb = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -12190,7 +12206,7 @@ var db = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, fb = class {
+}, mb = class {
 	caller;
 	asking;
 	fetchKey;
@@ -12198,7 +12214,7 @@ var db = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = ub(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = lb(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new dy({
+		this.caller = n, this.markDirect = fb(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = db(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new py({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -12211,16 +12227,16 @@ var db = {
 		});
 	}
 	async createKeys(e, t) {
-		return _b(await this.ask("create", "/keys", {
+		return yb(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return vb((await this.ask("retrieve", e)).key);
+		return bb((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
-		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = b(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
+		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = S(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
 		return i.fill(0), {
 			resourceUri: n,
 			key: a,
@@ -12228,12 +12244,12 @@ var db = {
 		};
 	}
 	async bindKey(e, t) {
-		return vb((await this.ask("update", e, { resourceUri: t })).key);
+		return bb((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...mb(t),
+			...gb(t),
 			more: !0
 		}));
 	}
@@ -12246,7 +12262,7 @@ var db = {
 			after: t
 		} : n);
 		return {
-			...mb(r),
+			...gb(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -12254,7 +12270,7 @@ var db = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return _b(await this.ask("retrieve", `${e}/keys`, t));
+		return yb(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -12296,13 +12312,13 @@ var db = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: fs(),
+			requestId: ms(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(pb(t).output);
+		return String(hb(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -12311,10 +12327,10 @@ var db = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = mb(e), n = [...t.authorizations];
+		let t = gb(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = mb(e).authorizations;
-			if (n.push(...a), n.length > hb) throw new i("internal", `more than ${hb} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = gb(e).authorizations;
+			if (n.push(...a), n.length > _b) throw new i("internal", `more than ${_b} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -12339,10 +12355,10 @@ var db = {
 	}
 	async send(e) {
 		let t = {
-			requestId: fs(),
+			requestId: ms(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), pb(await this.reach(t))) : pb(n);
+		return n.status === 499 ? (this.asking.close(), hb(await this.reach(t))) : hb(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -12354,8 +12370,8 @@ var db = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = y(await us(n, e.session.binding)), o = await e.ask({
-			requestId: fs(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = x(await fs(n, e.session.binding)), o = await e.ask({
+			requestId: ms(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -12367,23 +12383,23 @@ var db = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", pb(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", hb(o), this.shown = i;
 	}
 };
-function pb(e) {
+function hb(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? db[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? pb[t] ?? "internal", n.slice(r.length));
 }
-var mb = (e) => ({
-	...gb,
+var gb = (e) => ({
+	...vb,
 	...e.resource
-}), hb = 5e4, gb = {
+}), _b = 5e4, vb = {
 	keyUris: [],
 	authorizations: []
-}, _b = (e) => Promise.all((e.keys ?? []).map(vb));
-async function vb(e) {
+}, yb = (e) => Promise.all((e.keys ?? []).map(bb));
+async function bb(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -12391,7 +12407,7 @@ async function vb(e) {
 	};
 }
 // src/lib/account/pending.ts
-var yb = class {
+var xb = class {
 	host;
 	device = null;
 	reserved = null;
@@ -12403,10 +12419,10 @@ var yb = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await ss(), this.reserved;
+		return this.reserved ??= await ls(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await ss(), await this.host.vault.put("signIn", this.device);
+		this.withheld = null, this.device = this.reserved ?? await ls(), await this.host.vault.put("signIn", this.device);
 	}
 	async post(e, t, n = !1) {
 		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new i("flow_expired");
@@ -12424,7 +12440,7 @@ var yb = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, bb = "/v1/session/wipe", xb = class {
+}, Sb = "/v1/session/wipe", Cb = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -12449,20 +12465,20 @@ var yb = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", bb, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", Sb, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", bb, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", Sb, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, Sb = 1e4, Cb = 2e3, wb = 6e5, Tb = class {
+}, wb = 1e4, Tb = 2e3, Eb = 6e5, Db = 1500, Ob = /^\/api\/v1\/(?!messaging\/(?!phone))/, kb = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = tb;
+	state = rb;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -12471,13 +12487,14 @@ var yb = class {
 	kms = null;
 	timer;
 	checked = 0;
+	refreshDueSince = 0;
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new rb();
+	enrollment = new ab();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new xb({
+		this.with = e, this.wipe = new Cb({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -12489,7 +12506,7 @@ var yb = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new yb({
+		}, this.pendingSignIn = new xb({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -12509,7 +12526,7 @@ var yb = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await ss(), r = {
+		let n = await ls(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -12526,7 +12543,7 @@ var yb = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await ss(), r = {
+		let n = await ls(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -12596,7 +12613,7 @@ var yb = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await Eb(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await Ab(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -12607,34 +12624,34 @@ var yb = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await Eb(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Ay(b(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await Ab(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => My(S(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let { grant: r, device: i } = await this.fresh(n && !n.nonce ? n.authorization.replace("DPoP ", "") : ""), a = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !Ob.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
-			authorization: `DPoP ${r.cloudToken}`,
-			dpop: await ds(i, {
+			authorization: `DPoP ${i.cloudToken}`,
+			dpop: await ps(a, {
 				method: e,
-				url: a,
-				token: r.cloudToken,
+				url: o,
+				token: i.cloudToken,
 				...n?.nonce ? { nonce: n.nonce } : {}
 			})
 		};
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + wb ? null : gs(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + Eb ? null : vs(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return xy(await this.describeIssuerSource(e));
+		return Cy(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return jy(await this.describeIssuerSource(e), t);
+		return Ny(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -12647,7 +12664,7 @@ var yb = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < Sb)) {
+		if (!(Date.now() - this.checked < wb)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -12665,7 +12682,7 @@ var yb = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Cb)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Tb)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -12702,7 +12719,7 @@ var yb = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		let r = new fb(Dy(n), this.with.origin, t, this.with.connect);
+		let r = new mb(ky(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -12716,26 +12733,26 @@ var yb = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await Ty(this.with.fetch);
+		let e = await Dy(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await ky(t),
+				offered: await jy(t),
 				isPinned: !0
 			}
 		}), new i("identity_changed");
 		let a = await this.with.vault.get("trust");
-		this.known || this.trust(a ?? t), n === "matches" && a && Oy(a, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !a && this.show({ unverifiedService: await ky(this.known) });
+		this.known || this.trust(a ?? t), n === "matches" && a && Ay(a, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !a && this.show({ unverifiedService: await jy(this.known) });
 		let o = this.known;
-		return Oy(o, t) || await this.doubt(await ky(o), t), this.show({ service: "there" }), o;
+		return Ay(o, t) || await this.doubt(await jy(o), t), this.show({ service: "there" }), o;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await ky(t)
+			offered: await jy(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -12746,7 +12763,7 @@ var yb = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed || this.state.unverifiedService) throw new i("identity_changed");
-		return this.identity ??= new gy(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new vy(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -12761,18 +12778,29 @@ var yb = class {
 			return r(await this.fresh(i.grant.cloudToken));
 		}
 	}
+	async refreshIfReachable() {
+		let e = Db - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		if (e > 0) {
+			let t;
+			await Promise.race([this.fresh().catch(() => void 0), new Promise((n) => {
+				t = setTimeout(n, e);
+			})]), clearTimeout(t);
+		}
+		if (!this.kept) throw new i("unauthorized");
+		return this.kept;
+	}
 	async fresh(e = "") {
 		let t = (t) => t && Date.now() < t.renewAt && t.grant.cloudToken !== e;
-		return t(this.kept) ? this.kept : this.with.alone(async () => {
+		return t(this.kept) ? this.kept : (this.refreshDueSince ||= Date.now(), this.with.alone(async () => {
 			let e = await this.with.vault.get("session");
 			if (!e) throw this.take(null), new i("unauthorized");
 			if (t(e)) return this.take(e), e;
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(a(t).code) && (await this.end(t instanceof hy ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw ["unauthorized", "sign_in_failed"].includes(a(t).code) && (await this.end(t instanceof _y ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
-		});
+		}));
 	}
 	async leave(e) {
 		let { kept: t } = this;
@@ -12786,18 +12814,18 @@ var yb = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (my(e.user.id)) return Db(await this.request("POST", "/v1/session/key", {
+		if (gy(e.user.id)) return jb(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return Db(await this.request("POST", a, {
+		return jb(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(Db(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(jb(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -12808,7 +12836,7 @@ var yb = class {
 		await this.with.eraseCache?.(), await this.with.vault.delete("lock"), this.take(null, e), this.with.tell();
 	}
 	take(e, t = e ? "" : this.state.ended) {
-		e?.grant.device.id !== this.kept?.grant.device.id && (this.kms?.then((e) => e.close(), () => {}), this.kms = null), this.kept = e, this.state = {
+		e?.grant.device.id !== this.kept?.grant.device.id && (this.kms?.then((e) => e.close(), () => {}), this.kms = null), e?.renewAt !== this.kept?.renewAt && (this.refreshDueSince = 0), this.kept = e, this.state = {
 			...this.state,
 			lockSeconds: e ? e.grant.lockSeconds ?? 0 : void 0,
 			restricted: e?.grant.restricted
@@ -12824,18 +12852,18 @@ var yb = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - ib(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - ob(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), Sb), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), wb), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await by(e) : ""
+			fingerprint: e ? await Sy(e) : ""
 		};
 	}
 	show(e) {
@@ -12844,8 +12872,8 @@ var yb = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, Eb = (e) => Promise.all(e.map(async (e) => y(await ee(e))));
-function Db(e, t, n) {
+}, Ab = (e) => Promise.all(e.map(async (e) => x(await te(e))));
+function jb(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -12854,17 +12882,17 @@ function Db(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function Ob(e, t, n = {}) {
+async function Mb(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function kb(e) {
-	return new TextDecoder().decode(b(e.split(".")[1] ?? "")).includes("\"unc\":");
+function Nb(e) {
+	return new TextDecoder().decode(S(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var Ab = class {
+var Pb = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -12872,8 +12900,8 @@ var Ab = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !kb(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await Ob(await this.host.keys(), "get-sign-in");
+		if (!e || !Nb(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await Mb(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -12891,7 +12919,7 @@ var Ab = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => Ob(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => Mb(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -12905,7 +12933,7 @@ var Ab = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await Ob(r, "get-sign-in")).waiting === 0) continue;
+				if ((await Mb(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -12917,7 +12945,7 @@ var Ab = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, jb = class {
+}, Fb = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -12961,7 +12989,7 @@ var Ab = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, Mb = "/api/v1/messaging", Nb = 65536, Pb = 1e4, Fb = 1e3, Ib = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Lb = (e) => e.slice(e.lastIndexOf("@") + 1), Rb = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, zb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), Bb = 3e3, Vb = 5e3, Hb = (e, t) => `${e}/${t}`, Ub = class {
+}, Ib = "/api/v1/messaging", Lb = 65536, Rb = 1e4, zb = 1e3, Bb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Vb = (e) => e.slice(e.lastIndexOf("@") + 1), Hb = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Ub = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), Wb = 3e3, Gb = 5e3, Kb = (e, t) => `${e}/${t}`, qb = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -12980,17 +13008,17 @@ var Ab = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: Hb(e, t),
+			key: Kb(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < Bb || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < Wb || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(Hb(e, t))?.keys() ?? []];
+		return [...this.typists.get(Kb(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -13035,13 +13063,13 @@ var Ab = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = Hb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Vb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = Kb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Gb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, Wb = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, Gb = new Map(Object.entries({
+}, Jb = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, Yb = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -13063,23 +13091,23 @@ var Ab = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function Kb(e) {
-	return [...e.normalize("NFKD").replace(Wb, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => Gb.get(e) ?? e).join("").toLowerCase();
+function Xb(e) {
+	return [...e.normalize("NFKD").replace(Jb, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => Yb.get(e) ?? e).join("").toLowerCase();
 }
-function qb(e) {
+function Zb(e) {
 	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !Kb(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !Xb(e);
 }
-var Jb = class {
+var Qb = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = Kb(t);
+		let n = Xb(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(Kb(e))?.size ?? 0) > 1 || qb(e);
+		return (this.bearers.get(Xb(e))?.size ?? 0) > 1 || Zb(e);
 	}
-}, Yb = 3e4, Xb = 4e3, Zb = 6, Qb = /* @__PURE__ */ new Set([
+}, $b = 3e4, ex = 4e3, tx = 6, nx = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -13088,19 +13116,19 @@ var Jb = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => a(e).code === t, $b = (e) => Qb.has(a(e).code);
-function ex(e) {
-	return Math.min(200 * 2 ** e, Xb) * (.5 + Math.random() / 2);
+]), Z = (e, t) => a(e).code === t, rx = (e) => nx.has(a(e).code);
+function ix(e) {
+	return Math.min(200 * 2 ** e, ex) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!$b(e) || t + 1 === Zb) throw e;
-		await new Promise((e) => setTimeout(e, ex(t)));
+		if (!rx(e) || t + 1 === tx) throw e;
+		await new Promise((e) => setTimeout(e, ix(t)));
 	}
 }
-var tx = class {
+var ax = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -13121,8 +13149,8 @@ var tx = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Mb + t, {
-			signal: AbortSignal.timeout(Yb),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Ib + t, {
+			signal: AbortSignal.timeout($b),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -13144,7 +13172,7 @@ var tx = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Mb + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, Ib + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -13154,22 +13182,22 @@ var tx = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, nx = "@xmpp.invalid", rx = 256, ix = (e) => e.endsWith(nx);
-function ax(e) {
+}, ox = "@xmpp.invalid", sx = 256, cx = (e) => e.endsWith(ox);
+function lx(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${nx}`;
-	return n.length > rx ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${ox}`;
+	return n.length > sx ? "" : n;
 }
-function ox(e) {
+function ux(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return ix(e) && ax(t) === e ? t : "";
+		return cx(e) && lx(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function sx(e) {
+function dx(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -13177,17 +13205,17 @@ function sx(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var cx = 200, lx = 320, ux = 16, dx = 5e3, fx = class {
+var fx = 200, px = 320, mx = 16, hx = 5e3, gx = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new Jb();
+	namesakes = new Qb();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${Lb(e.backend.account)}`;
+		this.services = e, this.suffix = `@${Vb(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -13196,13 +13224,13 @@ var cx = 200, lx = 320, ux = 16, dx = 5e3, fx = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= lx && !ix(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(ox).map((e) => ({
+		let t = e.filter((e) => e.length <= px && !cx(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(ux).map((e) => ({
 			account: e,
-			name: ox(e),
+			name: ux(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += cx) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + cx)))));
+		for (let e = 0; e < t.length; e += fx) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + fx)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -13224,8 +13252,8 @@ var cx = 200, lx = 320, ux = 16, dx = 5e3, fx = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += cx) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + cx)));
+		for (let e = 0; e < t.length; e += fx) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + fx)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -13233,13 +13261,13 @@ var cx = 200, lx = 320, ux = 16, dx = 5e3, fx = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Lb)])].slice(0, ux), n = (e) => t.indexOf(Lb(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Vb)])].slice(0, mx), n = (e) => t.indexOf(Vb(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, dx));
+			}, hx));
 		}
 	}
 	remember(e) {
@@ -13256,9 +13284,9 @@ var cx = 200, lx = 320, ux = 16, dx = 5e3, fx = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, px = 65535, mx = 4294967295, hx = 20, gx = 45, _x = 8, vx = 2056, yx;
-function bx(e, t) {
-	let n = yx ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, _x = 65535, vx = 4294967295, yx = 20, bx = 45, xx = 8, Sx = 2056, Cx;
+function wx(e, t) {
+	let n = Cx ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -13266,7 +13294,7 @@ function bx(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function xx(e) {
+function Tx(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -13276,7 +13304,7 @@ function xx(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* Sx(e) {
+async function* Ex(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -13284,41 +13312,41 @@ async function* Sx(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* Cx(e, t) {
-	let n = $(2, vx, _x, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* Dx(e, t) {
+	let n = $(2, Sx, xx, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = m(t.name), o = h($(4, 67324752), $(2, hx), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = g(t.name), o = _($(4, 67324752), $(2, yx), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = bx(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = wx(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of Sx(xx(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= mx) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of Ex(Tx(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= vx) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= mx ? h($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? gx : hx;
-		r.push(h($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, mx)), e, f)), a += o.length + l + d.length;
+		let f = a >= vx ? _($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? bx : yx;
+		r.push(_($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, vx)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield wx(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield Ox(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function wx(e, t, n) {
-	let r = Math.min(e, px), i = h($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, mx), Math.min(n, mx)), $(2, 0));
-	return e < px && t < mx && n < mx ? i : h($(4, 101075792), $(8, 44), $(2, gx, gx), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function Ox(e, t, n) {
+	let r = Math.min(e, _x), i = _($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, vx), Math.min(n, vx)), $(2, 0));
+	return e < _x && t < vx && n < vx ? i : _($(4, 101075792), $(8, 44), $(2, bx, bx), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var Tx = 1, Ex = "the content cannot be decrypted";
-function Dx(e) {
+var kx = 1, Ax = "the content cannot be decrypted";
+function jx(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var Ox = (e) => e.length > 0 ? e : void 0;
-async function* kx(e, t = []) {
+var Mx = (e) => e.length > 0 ? e : void 0;
+async function* Nx(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var Ax = class {
+var Px = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -13328,7 +13356,7 @@ var Ax = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return xx(Cx(this.listEntries(e, t), this.started));
+		return Tx(Dx(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -13356,7 +13384,7 @@ var Ax = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: kx(a, n)
+					content: Nx(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -13366,7 +13394,7 @@ var Ax = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: Tx,
+			format: kx,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -13374,7 +13402,7 @@ var Ax = class {
 		};
 		yield {
 			name: "export.json",
-			content: kx({ value: m(`${JSON.stringify(s, null, 2)}\n`) })
+			content: Nx({ value: g(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -13385,7 +13413,7 @@ var Ax = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? Ex : void 0
+				error: o ? Ax : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -13393,7 +13421,7 @@ var Ax = class {
 			for (let e of t.members) this.accounts.add(e);
 			for (let i = 0, a = !0; a;) {
 				let o = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${i}`), s = await e.decryptMessages(o.messages);
-				yield m(s.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += s.length, i = s.at(-1)?.sequence ?? 0, a = o.more && s.length > 0;
+				yield g(s.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += s.length, i = s.at(-1)?.sequence ?? 0, a = o.more && s.length > 0;
 			}
 		} catch (e) {
 			if (!["forbidden", "not_found"].includes(a(e).code)) throw e;
@@ -13402,10 +13430,10 @@ var Ax = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* Sx(e.files.open(t));
+			yield* Ex(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if ($b(e) || t === "unauthorized") throw e;
+			if (rx(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -13415,7 +13443,7 @@ var Ax = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Dx(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${jx(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -13435,14 +13463,14 @@ var Ax = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: Ox(f),
+			accounts: Mx(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: Ox(h),
-			error: t.unreadable ? Ex : void 0
+			files: Mx(h),
+			error: t.unreadable ? Ax : void 0
 		};
 	}
-}, jx = class {
+}, Fx = class {
 	space;
 	transport;
 	report;
@@ -13503,7 +13531,7 @@ var Ax = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function Mx({ kms: e }, t, n) {
+async function Ix({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -13512,77 +13540,77 @@ async function Mx({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/attachment.ts
-var Nx = 2 ** 31, Px = 4 << 20, Fx = 12, Ix = 255, Lx = (e) => Math.max(1, Math.ceil(e / Px));
-function Rx(e) {
+var Lx = 2 ** 31, Rx = 4 << 20, zx = 12, Bx = 255, Vx = (e) => Math.max(1, Math.ceil(e / Rx));
+function Hx(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
-		id: x(t),
+		id: ee(t),
 		key: btoa(String.fromCharCode(...n)),
 		size: e
 	};
 }
-function zx(e = []) {
+function Ux(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function Bx(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Ix ? [
+function Wx(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Bx ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Vx = (e) => typeof e == "object" && e ? e : {}, Hx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Ux(e) {
-	let { id: t, key: n, size: r } = Vx(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Hx(r, 0, Nx) ? {
+var Gx = (e) => typeof e == "object" && e ? e : {}, Kx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function qx(e) {
+	let { id: t, key: n, size: r } = Gx(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Kx(r, 0, Lx) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Wx(e) {
-	let [t, { width: n, height: r }] = [Ux(e), Vx(e)];
-	return t && t.size <= 524288 && Hx(n, 1, 1024) && Hx(r, 1, 1024) ? {
+function Jx(e) {
+	let [t, { width: n, height: r }] = [qx(e), Gx(e)];
+	return t && t.size <= 524288 && Kx(n, 1, 1024) && Kx(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function Gx(e) {
+function Yx(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Vx(e), [i, a] = [Ux(e), Wx(r)];
+		let { name: t, type: n, preview: r } = Gx(e), [i, a] = [qx(e), Jx(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: Bx(t),
+			name: Wx(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function Kx({ id: e, size: t }, n) {
-	return h(...["sotto messaging 1 file", e].map(m).flatMap((e) => [g(e.length, 4), e]), g(t, 8), g(n, 8));
+function Xx({ id: e, size: t }, n) {
+	return _(...["sotto messaging 1 file", e].map(g).flatMap((e) => [v(e.length, 4), e]), v(t, 8), v(n, 8));
 }
-var qx = ({ key: e }, t) => crypto.subtle.importKey("raw", b(e), "AES-GCM", !1, [t]);
-async function Jx(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Fx));
-	return h(r, new Uint8Array(await crypto.subtle.encrypt({
+var Zx = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
+async function Qx(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(zx));
+	return _(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Kx(e, t)
-	}, await qx(e, "encrypt"), n)));
+		additionalData: Xx(e, t)
+	}, await Zx(e, "encrypt"), n)));
 }
-async function Yx(e, t, n) {
+async function $x(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Fx),
-		additionalData: Kx(e, t)
-	}, a = await crypto.subtle.decrypt(r, await qx(e, "decrypt"), n.subarray(Fx)).catch(() => null);
+		iv: n.subarray(0, zx),
+		additionalData: Xx(e, t)
+	}, a = await crypto.subtle.decrypt(r, await Zx(e, "decrypt"), n.subarray(zx)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/lib/messaging/callcontent.ts
-function Xx(e) {
+function eS(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -13590,64 +13618,64 @@ function Xx(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : Ib(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : Bb(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var Zx = "sotto messaging 1", Qx = 128, $x = 12, eS = 16, tS = 64;
-function nS({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
-	return h(...[
-		Zx,
+var tS = "sotto messaging 1", nS = 128, rS = 12, iS = 16, aS = 64;
+function oS({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+	return _(...[
+		tS,
 		e,
 		t,
 		n,
 		r,
 		i
-	].map(m).flatMap((e) => [g(e.length, 4), e]), g(a, 8), g(o, 8));
+	].map(g).flatMap((e) => [v(e.length, 4), e]), v(a, 8), v(o, 8));
 }
-function rS(e) {
+function sS(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: m(`${Zx} content`)
+		info: g(`${tS} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function iS(e) {
+async function cS(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: m("sotto agenda 1")
+		info: g("sotto agenda 1")
 	}, n = await crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function aS(e) {
-	let t = m(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Qx) * Qx).fill(32);
+function lS(e) {
+	let t = g(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / nS) * nS).fill(32);
 	return n.set(t), n;
 }
-function oS(e) {
-	return $x + aS(e).length + eS;
+function uS(e) {
+	return rS + lS(e).length + iS;
 }
-async function sS(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array($x)), i = await crypto.subtle.encrypt({
+async function dS(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(rS)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: nS(t)
-	}, e, aS(n));
-	return btoa(Array.from(h(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
+		additionalData: oS(t)
+	}, e, lS(n));
+	return btoa(Array.from(_(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function cS(e) {
+function fS(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -13656,54 +13684,54 @@ function cS(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > tS) return null;
+		if ("[{".includes(e) && ++r > aS) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function lS(e, t, n) {
+async function pS(e, t, n) {
 	try {
-		let r = b(n), i = {
+		let r = S(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, $x),
-			additionalData: nS(t)
+			iv: r.subarray(0, rS),
+			additionalData: oS(t)
 		};
-		return cS(await crypto.subtle.decrypt(i, e, r.subarray($x)));
+		return fS(await crypto.subtle.decrypt(i, e, r.subarray(rS)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var uS = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function dS(e) {
+var mS = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function hS(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return uS(t) && uS(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return mS(t) && mS(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function fS({ sender: e, thread: t, sequence: n }, r, i) {
+function gS({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function pS(e, t) {
+function _S(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== fS(r, t, a) ? e : {
+	return !a || i !== gS(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var mS = 80, hS = 320, gS = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function _S({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return gS(i) ? e === i && t === "message" && !n && !r : !gS(e);
+var vS = 80, yS = 320, bS = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function xS({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return bS(i) ? e === i && t === "message" && !n && !r : !bS(e);
 }
-function vS(e, { userId: t, clientId: n = "" }) {
-	if (!e || !gS(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? hS : mS).join("") } : {};
+function SS(e, { userId: t, clientId: n = "" }) {
+	if (!e || !bS(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? yS : vS).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -13715,14 +13743,14 @@ function vS(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var yS = 32, bS = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function xS(e) {
+var CS = 32, wS = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function TS(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = Xx(e.call), a = Gx(e.files), o = dS(e.quote), s = sx(e.undelivered);
+	let i = eS(e.call), a = Yx(e.files), o = hS(e.quote), s = dx(e.undelivered);
 	return {
 		text: t,
-		mentions: bS(n),
+		mentions: wS(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -13731,18 +13759,18 @@ function xS(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function SS(e) {
-	if (oS(e) > 65536) throw new i("too_large", `a message has at most ${Nb} bytes of ciphertext`);
+function ES(e) {
+	if (uS(e) > 65536) throw new i("too_large", `a message has at most ${Lb} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function CS(e) {
+function DS(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function wS(e, t, n) {
+async function OS(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -13752,14 +13780,14 @@ async function wS(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: bS((await e.open({
-			...CS(n),
+		emoji: wS((await e.open({
+			...DS(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= yS && p.set(n, [...p.get(n) ?? [], e]);
-	let m = xS(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= CS && p.set(n, [...p.get(n) ?? [], e]);
+	let m = TS(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -13776,21 +13804,21 @@ async function wS(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && gS(s) && { webhook: d.webhook }
+		...d && bS(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function TS(e) {
+function kS(e) {
 	let { code: t, message: n } = a(e);
 	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
 }
 // src/lib/messaging/outbox.ts
-var ES = /* @__PURE__ */ new Set([
+var AS = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), DS = (e) => $b(e) || ES.has(a(e).code), OS = class {
+]), jS = (e) => rx(e) || AS.has(a(e).code), MS = class {
 	store;
 	submit;
 	changed;
@@ -13846,8 +13874,8 @@ var ES = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (DS(e)) throw e;
-				return this.store.setError(t, a(e).code, TS(e));
+				if (jS(e)) throw e;
+				return this.store.setError(t, a(e).code, kS(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -13862,9 +13890,9 @@ var ES = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, ex(t.failures++));
+		}, ix(t.failures++));
 	}
-}, kS = class {
+}, NS = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -13872,7 +13900,7 @@ var ES = /* @__PURE__ */ new Set([
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
 			throw Z(e, "not_found") ? new i("no_push") : e;
-		}), n = b(t), r;
+		}), n = S(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
 			t && i.join() !== n.join() && await t.unsubscribe(), r = await e.subscribe({
@@ -13893,17 +13921,17 @@ var ES = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, AS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), jS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, MS = 96, NS = 4, PS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", FS = RegExp(`(\\p{Script=Han})(${PS}?)`, "gu"), IS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), LS = RegExp(`(?<=..)(?:${IS.join("|")})$`, "u");
-function RS(e) {
-	if (jS.test(e)) return "";
+}, PS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), FS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, IS = 96, LS = 4, RS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", zS = RegExp(`(\\p{Script=Han})(${RS}?)`, "gu"), BS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), VS = RegExp(`(?<=..)(?:${BS.join("|")})$`, "u");
+function HS(e) {
+	if (FS.test(e)) return "";
 	let t = /\p{Script=Latin}/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - MS)), AS.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - IS)), PS.get(t) ?? t.replace("ß", "ss");
 }
-var zS = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, RS);
-function BS(e) {
+var US = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, HS);
+function WS(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : zS(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : US(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -13911,12 +13939,12 @@ function BS(e) {
 		offsets: [...r, e.length]
 	};
 }
-function VS(e) {
-	let t = e.replace(LS, "");
-	return t.length >= NS && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(FS)?.length ?? 0) < 2 ? t : t.replace(FS, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${PS}?` : n);
+function GS(e) {
+	let t = e.replace(VS, "");
+	return t.length >= LS && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(zS)?.length ?? 0) < 2 ? t : t.replace(zS, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${RS}?` : n);
 }
 // src/lib/messaging/localquery.ts
-var HS = 3, US = 7, WS = 4, GS = 7, KS = `${[
+var KS = 3, qS = 7, JS = 4, YS = 7, XS = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -13925,30 +13953,30 @@ var HS = 3, US = 7, WS = 4, GS = 7, KS = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, qS = `(?:(?![${KS}])[\\p{L}\\p{Nd}]\\p{M}*)`, JS = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", YS = new RegExp([
-	`([${KS}][${KS}\\p{Variation_Selector}\\u200b]*)`,
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, ZS = `(?:(?![${XS}])[\\p{L}\\p{Nd}]\\p{M}*)`, QS = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", $S = new RegExp([
+	`([${XS}][${XS}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${qS}+(?:['\\u2019]${qS}+)*`,
+	`${ZS}+(?:['\\u2019]${ZS}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${JS}(?:\\u200d${JS})*`
-].join("|"), "gu"), XS = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, ZS = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, QS = (e) => [e.replace(ZS, "$1"), ...Array.from(e.matchAll(ZS), (e) => e[2])].join("\n"), $S = RegExp(`(?<=[${KS}])(?:[*\`]|~~)+(?=[${KS}])`, "gu"), eC = (e) => QS(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace($S, ""), tC = (e) => zS(e.replaceAll(",", "")), nC = (e) => e.length >= US && /^\d*[a-f][\da-f]*$/.test(e);
-function rC(e) {
-	return [...e.matchAll(YS)].map(({ 0: e, 1: t, index: n }) => ({
+	`${QS}(?:\\u200d${QS})*`
+].join("|"), "gu"), eC = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, tC = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, nC = (e) => [e.replace(tC, "$1"), ...Array.from(e.matchAll(tC), (e) => e[2])].join("\n"), rC = RegExp(`(?<=[${XS}])(?:[*\`]|~~)+(?=[${XS}])`, "gu"), iC = (e) => nC(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(rC, ""), aC = (e) => US(e.replaceAll(",", "")), oC = (e) => e.length >= qS && /^\d*[a-f][\da-f]*$/.test(e);
+function sC(e) {
+	return [...e.matchAll($S)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function iC(e, t) {
+function cC(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > WS) return [];
-		let c = s.map((e) => tC(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < GS;
+		if (n = a + 1, i || s.length > JS) return [];
+		let c = s.map((e) => aC(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < YS;
 		return l === c || u ? [] : [{
 			written: l,
 			start: s[0].start,
@@ -13957,46 +13985,46 @@ function iC(e, t) {
 		}];
 	});
 }
-function aC({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : IS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function lC({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : BS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function oC(e) {
-	return eC(e).split(/["“”„]/).flatMap((e, t) => {
-		let n = [], r = rC(e);
+function uC(e) {
+	return iC(e).split(/["“”„]/).flatMap((e, t) => {
+		let n = [], r = sC(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*"
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : aC(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : lC(a, s) || n.push([o]);
 		}
-		let i = iC(e, r);
+		let i = cC(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function sC({ written: e, exact: t, prefix: n }) {
-	let r = tC(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? US : HS), a = (e) => e.startsWith(r) && (n || i && (nC(e) || !/^\d\d/.test(e.slice(r.length - 1))));
+function dC({ written: e, exact: t, prefix: n }) {
+	let r = aC(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? qS : KS), a = (e) => e.startsWith(r) && (n || i && (oC(e) || !/^\d\d/.test(e.slice(r.length - 1))));
 	return (e) => {
-		let n = tC(e.written);
+		let n = aC(e.written);
 		if (e.isRun || !n.includes(r)) return [];
-		let i = nC(n) ? [n] : e.written.split(XS).map(tC);
+		let i = oC(n) ? [n] : e.written.split(eC).map(aC);
 		return n === r || !t && i.includes(r) || i.some((e, t) => a(i.slice(t).join(""))) ? [[e.start, e.end]] : [];
 	};
 }
-function cC({ written: e, exact: t, prefix: n }, r, i) {
-	let a = BS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : VS(a)) + (i && !n ? "$" : ""), "gu");
+function fC({ written: e, exact: t, prefix: n }, r, i) {
+	let a = WS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : GS(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = BS(e.written);
+		let { folded: t, offsets: n } = WS(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function lC(e) {
-	let t = e.map((t, n) => t.isRun ? cC(t, n > 0, n < e.length - 1) : sC(t));
+function pC(e) {
+	let t = e.map((t, n) => t.isRun ? fC(t, n > 0, n < e.length - 1) : dC(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -14007,41 +14035,41 @@ function lC(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function uC({ terms: e, joined: t }, n, r) {
+function mC({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? tC(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(tC(e)));
+	let a = t ?? aC(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(aC(e)));
 }
-function dC(e) {
-	let t = oC(e).map((e) => ({
+function hC(e) {
+	let t = uC(e).map((e) => ({
 		...e,
-		findMatches: lC(e.terms)
+		findMatches: pC(e.terms)
 	}));
 	return (e) => {
-		let n = eC(e), r = rC(n), i = iC(n, r), a = t.map((e) => e.findMatches(n, r).concat(uC(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
+		let n = iC(e), r = sC(n), i = cC(n, r), a = t.map((e) => e.findMatches(n, r).concat(mC(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
 		return a.length > 0 && a.every((e) => e.length > 0) ? [...new Set(a.flat())] : null;
 	};
 }
 // src/lib/messaging/search.ts
-var fC = 1024, pC = 50;
-async function mC(e, t, n) {
+var gC = 1024, _C = 50;
+async function vC(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > fC) throw new i("too_large", `a query has at most ${fC} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > pC) throw new i("bad_request", `limit must be 1 to ${pC}`);
+	if (new TextEncoder().encode(r).length > gC) throw new i("too_large", `a query has at most ${gC} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > _C) throw new i("bad_request", `limit must be 1 to ${_C}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return gC(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return bC(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await hC(e, t, {
+		if ((await e.list()).includes("search")) return await yC(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return gC(t, n, a);
+	return bC(t, n, a);
 }
-async function hC(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
+async function yC(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
 	let c = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -14065,8 +14093,8 @@ async function hC(e, t, { text: n, space: r, sender: i, before: a, limit: o, ali
 		...c.indexing && { indexing: !0 }
 	};
 }
-function gC(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = dC(t.text), a = [];
+function bC(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = hC(t.text), a = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: o, sender: s, created: c, webhook: l } = e;
 		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
@@ -14093,10 +14121,10 @@ function gC(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var _C = 429e5, vC = {
+var xC = 429e5, SC = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, yC = class {
+}, CC = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -14111,7 +14139,7 @@ var _C = 429e5, vC = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = vC[e], c = this.channels.get(s) ?? this.createChannel(s);
+		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = SC[e], c = this.channels.get(s) ?? this.createChannel(s);
 		this.channels.set(s, c);
 		let l = () => {
 			this.channels.get(s) === c && this.channels.delete(s);
@@ -14120,8 +14148,8 @@ var _C = 429e5, vC = {
 		});
 		try {
 			let s = Date.now() - f;
-			if (s < 0 || s > _C) throw new i("stale_channel");
-			let c = fs(), l = {
+			if (s < 0 || s > xC) throw new i("stale_channel");
+			let c = ms(), l = {
 				scope: this.scope,
 				resource: u,
 				key: d,
@@ -14163,7 +14191,7 @@ var _C = 429e5, vC = {
 			createdAt: Date.now()
 		};
 	}
-}, bC = "/events", xC = 2e4, SC = 3e4, CC = class {
+}, wC = "/events", TC = 2e4, EC = 3e4, DC = class {
 	url;
 	transport;
 	listener;
@@ -14174,7 +14202,7 @@ var _C = 429e5, vC = {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Mb + bC, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Ib + wC, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -14182,7 +14210,7 @@ var _C = 429e5, vC = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(xC, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(TC, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -14199,12 +14227,12 @@ var _C = 429e5, vC = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(ex(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(ix(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(xC, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", bC, e).catch(() => null);
+		this.schedule(TC, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", wC, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -14215,19 +14243,19 @@ var _C = 429e5, vC = {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(ex(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(ix(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(SC, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(EC, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, wC = 2e3;
-function TC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, OC = 2e3;
+function kC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -14237,14 +14265,14 @@ function TC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function EC(e, t) {
+function AC(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function DC(e, t) {
+function jC(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -14253,7 +14281,7 @@ function DC(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var OC = class {
+var MC = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -14266,13 +14294,13 @@ var OC = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), wC);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), OC);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => DC(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => jC(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -14281,32 +14309,32 @@ var OC = class {
 		for (let e of n?.messages ?? []) this.unverified.set(e.sequence, e);
 		return n;
 	}
-}, kC = 6e5;
-async function AC({ signal: e, waiting: t }, n) {
+}, NC = 6e5;
+async function PC({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(kC)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(NC)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!$b(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, ex(r)));
+		if (!rx(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, ix(r)));
 	}
 	throw new i("cancelled");
 }
-var jC = class {
+var FC = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await AC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await PC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * Px)), s >= Lx(e.size)) return;
-			let o = await t.slice(s * Px, (s + 1) * Px).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * Rx)), s >= Vx(e.size)) return;
+			let o = await t.slice(s * Rx, (s + 1) * Rx).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await Jx(e, s, o);
-			await AC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await Qx(e, s, o);
+			await PC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -14314,27 +14342,27 @@ var jC = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await AC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await PC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return Yx(e, t, new Uint8Array(r));
+		return $x(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, MC = "image/jpeg", NC = 640, PC = .8, FC = 50 << 20;
-async function IC(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > FC) return null;
+}, IC = "image/jpeg", LC = 640, RC = .8, zC = 50 << 20;
+async function BC(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > zC) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, NC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, LC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: MC,
-				quality: PC
+				type: IC,
+				quality: RC
 			})
 		};
 	} catch {
@@ -14343,7 +14371,7 @@ async function IC(e) {
 		t?.close();
 	}
 }
-function LC(e) {
+function VC(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -14362,7 +14390,7 @@ function LC(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var RC = 3, zC = 20, BC = class extends EventTarget {
+var HC = 3, UC = 20, WC = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -14375,25 +14403,25 @@ var RC = 3, zC = 20, BC = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await rS(await crypto.subtle.importKey("raw", b(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, RC);) {
+		let n = await sS(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, HC);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await lS(n, {
+			let o = await pS(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = b(typeof o?.image == "string" ? o.image : ""), c = LC(s);
+			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = VC(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: MC })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: IC })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > zC && this.cache.delete(a), r;
+		return a && this.cache.size > UC && this.cache.delete(a), r;
 	}
-}, VC = class {
+}, GC = class {
 	name;
 	size;
 	host;
@@ -14408,7 +14436,7 @@ var RC = 3, zC = 20, BC = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Bx(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = Wx(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -14448,10 +14476,10 @@ var RC = 3, zC = 20, BC = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Nx) throw new i("file_too_large", `a file has at most ${Nx} bytes`);
-		let r = await this.storeFile(e), a = await IC(this.source);
+		if (this.size > Lx) throw new i("file_too_large", `a file has at most ${Lx} bytes`);
+		let r = await this.storeFile(e), a = await BC(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Rx(a.image.size),
+			...Hx(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -14469,19 +14497,19 @@ var RC = 3, zC = 20, BC = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Rx(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = Hx(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, HC = "sotto.upload ", UC = 1728e5, WC = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, KC = "sotto.upload ", qC = 1728e5, JC = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function GC() {
+function YC() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(HC) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(KC) && localStorage.removeItem(e);
 	} catch {}
 }
-var KC = class {
+var XC = class {
 	backend;
 	writer;
 	resource;
@@ -14492,15 +14520,15 @@ var KC = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(HC))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(KC))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < UC)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < qC)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === WC(e) ? Ux(i) : null;
+					}, a.sealed), o = i?.source === JC(e) ? qx(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -14514,9 +14542,9 @@ var KC = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: WC(t)
+					source: JC(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(HC + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(KC + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -14527,29 +14555,29 @@ var KC = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(HC + e);
+			localStorage.removeItem(KC + e);
 		} catch {}
 	}
-}, qC = 50, JC = 3e5, YC = class {
+}, ZC = 50, QC = 3e5, $C = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new BC(t, r.id), this.host = {
+		this.documents = new WC(t, r.id), this.host = {
 			changed: n,
-			chunks: new jC(t, r.id),
-			log: new KC(e, i, Rb(r)),
+			chunks: new FC(t, r.id),
+			log: new XC(e, i, Hb(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new VC(this.host, e);
+		return new GC(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Lx(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Vx(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -14557,9 +14585,9 @@ var KC = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(JC) }), r = LC(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(QC) }), r = VC(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: MC });
+		let a = new Blob([n], { type: IC });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -14573,9 +14601,9 @@ var KC = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > qC && this.previews.delete(n);
+		n && this.previews.size > ZC && this.previews.delete(n);
 	}
-}, XC = 64, ZC = 1e6, QC = 6e4, $C = 16, ew = ({ kind: e }) => e === "joined" || e === "left", tw = class e {
+}, ew = 64, tw = 1e6, nw = 6e4, rw = 16, iw = ({ kind: e }) => e === "joined" || e === "left", aw = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -14602,7 +14630,7 @@ var KC = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === XC && t < ZC;
+				e = n.length === ew && t < tw;
 			}
 		}
 	}
@@ -14627,11 +14655,11 @@ var KC = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(ew);
+		let n = e.filter(iw);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!ew(e)) return e;
+			if (!iw(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -14642,8 +14670,8 @@ var KC = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += $C) {
-			let r = e.slice(n, n + $C), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += rw) {
+			let r = e.slice(n, n + rw), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -14659,16 +14687,16 @@ var KC = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= QC);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= nw);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, nw = {
+}, ow = {
 	added: [],
 	removed: []
-}, rw = 2592e6, iw = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < rw;
-async function aw(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = iw(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return nw;
+}, sw = 2592e6, cw = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < sw;
+async function lw(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = cw(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return ow;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -14679,10 +14707,10 @@ async function aw(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 	};
 }
 // src/lib/messaging/access.ts
-function ow({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function uw({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var sw = class {
+var dw = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -14703,7 +14731,7 @@ var sw = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: ow(r, e)
+				authorizations: uw(r, e)
 			};
 		}));
 	}
@@ -14723,11 +14751,11 @@ var sw = class {
 		}
 		return n;
 	}
-}, cw = 1e4;
-function lw({ authId: e }, t) {
+}, fw = 1e4;
+function pw({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var uw = class {
+var mw = class {
 	access;
 	services;
 	space;
@@ -14735,7 +14763,7 @@ var uw = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new sw(e, Rb(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new dw(e, Hb(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -14743,7 +14771,7 @@ var uw = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: Rb(this.space),
+				resource: Hb(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -14755,28 +14783,28 @@ var uw = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await Mx(this.services.backend, Rb(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await Ix(this.services.backend, Hb(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < cw) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < fw) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(Lb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === Lb(r.account);
+		if (t.peer && ![t.peer, r.account].map(Vb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === Vb(r.account);
 		!t.peer && u && (s ? l.memberCount ?? Infinity : l.authorizations.length) > o && (await this.repairMembers(), l = await c());
 		let { authorizations: d, currentKeyUri: f = "" } = l;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes(lw(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
-		if (l.services?.includes("xmpp") && !ix(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && d.some((e) => ![t.peer, r.account].includes(pw(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (l.services?.includes("xmpp") && !cx(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: f,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, dw = 200, fw = class {
+}, hw = 200, gw = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -14796,23 +14824,23 @@ var uw = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += dw) {
+		for (let n = 0;; n += hw) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: dw
+				count: hw
 			}));
 			for (let n of r) {
-				let r = lw(n, this.space);
-				if (e || Lb(r) !== this.domain) t.push(r);
+				let r = pw(n, this.space);
+				if (e || Vb(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < dw) return t;
+			if (r.length < hw) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: lw(e, this.space),
+			account: pw(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -14820,11 +14848,11 @@ var uw = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, pw = 200, mw = class {
+}, _w = 200, vw = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = nw;
+	disputes = ow;
 	services;
 	space;
 	writer;
@@ -14836,7 +14864,7 @@ var uw = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new fw(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new tw(e.backend.kms, Rb(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new gw(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new aw(e.backend.kms, Hb(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -14858,14 +14886,14 @@ var uw = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = Lb(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => Lb(t) !== e) ?? !1;
+		let e = Vb(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => Vb(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: lw(e, this.space),
+			account: pw(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -14884,9 +14912,9 @@ var uw = class {
 	}
 	async selectUnlisted(e) {
 		let t = /* @__PURE__ */ new Set();
-		for (let n = 0; n < e.length; n += pw) {
-			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + pw) });
-			for (let e of r) t.add(lw(e, this.space));
+		for (let n = 0; n < e.length; n += _w) {
+			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + _w) });
+			for (let e of r) t.add(pw(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -14896,11 +14924,11 @@ var uw = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
 		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && iw(n)) && await this.list(), this.checkedRestore = a;
+		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && cw(n)) && await this.list(), this.checkedRestore = a;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => Lb(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => Vb(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -14926,13 +14954,13 @@ var uw = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== Lb(this.services.backend.account);
+		return this.space.domain !== Vb(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => Lb(e) === this.space.domain;
+		let t = (e) => Vb(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -14948,7 +14976,7 @@ var uw = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await Mx(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await Ix(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -14956,7 +14984,7 @@ var uw = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await aw(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await lw(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -14965,16 +14993,16 @@ var uw = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : nw;
+		}).catch(() => null) : ow;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, Fb)
+			remove: f.slice(0, zb)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, Fb)
+			add: p.slice(0, zb)
 		});
 	}
 	submitRepair(e) {
@@ -14982,19 +15010,19 @@ var uw = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += pw) await this.authorizeBatch(e, t.slice(n, n + pw));
+		for (let n = 0; n < t.length; n += _w) await this.authorizeBatch(e, t.slice(n, n + _w));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => lw(e, this.space))), o = t.length - a.size;
-		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${Pb} members`);
-		await Q(() => this.services.backend.kms.authorize(Rb(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => pw(e, this.space))), o = t.length - a.size;
+		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${Rb} members`);
+		await Q(() => this.services.backend.kms.authorize(Hb(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!$b(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
+			if (!rx(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -15009,19 +15037,19 @@ var uw = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: pw }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !my(e.account) && Lb(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: _w }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !gy(e.account) && Vb(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function hw(e, t) {
+function yw(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function gw({ unread: e, read: t, sequence: n, mentioned: r }) {
+function bw({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -15035,7 +15063,7 @@ function gw({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function _w(e, t, n) {
+function xw(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -15043,8 +15071,8 @@ function _w(e, t, n) {
 		version: i.version
 	};
 }
-function vw(e, t, n) {
-	let r = gw(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function Sw(e, t, n) {
+	let r = bw(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -15075,10 +15103,10 @@ function vw(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var yw = 300, bw = 3e4, xw = 2e3, Sw = ({ sequence: e, updated: t }) => ({
+var Cw = 300, ww = 3e4, Tw = 2e3, Ew = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), Cw = class {
+}), Dw = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -15095,10 +15123,10 @@ var yw = 300, bw = 3e4, xw = 2e3, Sw = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = Sw(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = Ew(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= vw(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= Sw(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -15117,7 +15145,7 @@ var yw = 300, bw = 3e4, xw = 2e3, Sw = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, hw(this.marks.get(e), {
+		this.marks.set(e, yw(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -15139,13 +15167,13 @@ var yw = 300, bw = 3e4, xw = 2e3, Sw = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < xw), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < Tw), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), $b(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), bw));
-			}), await new Promise((e) => setTimeout(e, yw)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), rx(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), ww));
+			}), await new Promise((e) => setTimeout(e, Cw)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, kind: r, sender: i, accounts: a, revision: o, created: s }) {
@@ -15154,7 +15182,7 @@ var yw = 300, bw = 3e4, xw = 2e3, Sw = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(s)
 		}), t <= (this.arrivals.get(e)?.version ?? this.state.version) || i === c)) return;
-		let l = r === "text" && zb(a ?? [], c);
+		let l = r === "text" && Ub(a ?? [], c);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -15163,10 +15191,10 @@ var yw = 300, bw = 3e4, xw = 2e3, Sw = ({ sequence: e, updated: t }) => ({
 		}), l && o && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = Sw(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(gw(e)) !== JSON.stringify(gw(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = Ew(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(bw(e)) !== JSON.stringify(bw(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = Sw(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = Ew(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	enqueueWrite(e) {
 		let t = this.queue.then(() => this.synchronize(e));
@@ -15177,7 +15205,7 @@ var yw = 300, bw = 3e4, xw = 2e3, Sw = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : _w(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : xw(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -15213,7 +15241,7 @@ var yw = 300, bw = 3e4, xw = 2e3, Sw = ({ sequence: e, updated: t }) => ({
 	}
 	adoptState(e) {
 		let t = this.computed && JSON.stringify([this.computed, this.isPerThread]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = Sw(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = Ew(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		this.computed = null, t && t === JSON.stringify([this.snapshot, this.isPerThread]) || this.services.changed();
 	}
@@ -15222,7 +15250,7 @@ var yw = 300, bw = 3e4, xw = 2e3, Sw = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function ww(e, t) {
+function Ow(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -15230,7 +15258,7 @@ function ww(e, t) {
 	}
 	return n;
 }
-var Tw = class {
+var kw = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -15257,20 +15285,20 @@ var Tw = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[ww(this.known, e)];
+		let t = this.known[Ow(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(ww(this.known, e), ww(this.known, t + 1));
+		return this.known.slice(Ow(this.known, e), Ow(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(ww(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(Ow(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, ww(this.known, e + 1));
+		let t = this.known.splice(0, Ow(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -15282,7 +15310,7 @@ var Tw = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, Ew = class {
+}, Aw = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -15306,10 +15334,10 @@ var Tw = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Rb(t), this.path = `/spaces/${t.id}`, this.reads = new Cw(e, t), this.offline = new OC(t.id, e.backend.cache), this.writer = new uw(e, t, () => this.members.settleDepartures()), this.members = new mw(e, t, this.writer, () => this.state), this.files = new YC(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Hb(t), this.path = `/spaces/${t.id}`, this.reads = new Dw(e, t), this.offline = new MC(t.id, e.backend.cache), this.writer = new mw(e, t, () => this.members.settleDepartures()), this.members = new vw(e, t, this.writer, () => this.state), this.files = new $C(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Lb(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Vb(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -15332,14 +15360,14 @@ var Tw = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new Tw((t) => this.history({
+		let t = this.timelines.get(e) ?? new kw((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => TC(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => kC(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -15350,14 +15378,14 @@ var Tw = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => EC(t, e))).messages[0];
+		}), (t) => AC(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		SS(n);
+		ES(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -15379,7 +15407,7 @@ var Tw = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(CS(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(DS(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -15435,7 +15463,7 @@ var Tw = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: zx(n.files)
+			files: Ux(n.files)
 		}))());
 	}
 	async update(e) {
@@ -15510,14 +15538,14 @@ var Tw = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => wS(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => OS(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: pS(e.content, this.id)
+			content: _S(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -15529,7 +15557,7 @@ var Tw = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && zb(i, t) && (this.state = {
+			}), r === "text" && Ub(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -15570,7 +15598,7 @@ var Tw = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, Dw = 6e4, Ow = class {
+}, jw = 6e4, Mw = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -15611,12 +15639,12 @@ var Tw = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(Dw, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(jw, ...e))), this.services.changed();
 	}
-}, kw = (e) => e.map((e) => ({
+}, Nw = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), Aw = class e {
+})), Pw = class e {
 	account;
 	directory;
 	outbox;
@@ -15645,15 +15673,15 @@ var Tw = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new tx(e),
+			transport: new ax(e),
 			changed: t
-		}, this.channel = new yC(this.services), this.statuses = new Ow(this.services), this.push = new kS(this.services.transport), this.directory = new fx(this.services), this.outbox = new OS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new CC(e.origin, this.services.transport, {
+		}, this.channel = new CC(this.services), this.statuses = new Mw(this.services), this.push = new NS(this.services.transport), this.directory = new gx(this.services), this.outbox = new MS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new DC(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new Ub(this.socket, t);
+		}), this.activity = new qb(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -15687,13 +15715,13 @@ var Tw = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${Pb} members`);
-		let r = t.slice(0, Fb - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
+		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${Rb} members`);
+		let r = t.slice(0, zb - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => Mx(this.services.backend, s, "group"));
+		n && r.length === 1 && await Q(() => Ix(this.services.backend, s, "group"));
 		let l = await Q(() => o.seal({
 			purpose: "title",
 			resource: s,
@@ -15704,7 +15732,7 @@ var Tw = class {
 			kind: "group",
 			moderated: n,
 			title: l,
-			members: kw(r)
+			members: Nw(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -15716,15 +15744,15 @@ var Tw = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => Mx(this.services.backend, n, "direct")), this.register({
+		return await Q(() => Ix(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: kw([e])
+			members: Nw([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		SS(n);
-		let r = fs();
+		ES(n);
+		let r = ms();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -15734,10 +15762,10 @@ var Tw = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return mC(this.channel, this.spaces, e);
+		return vC(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new Ax(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new Px(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -15781,8 +15809,8 @@ var Tw = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!Ib(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new Ew(this.services, e), r = new jx(n, this.isListed ? {
+		if (!Bb(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new Aw(this.services, e), r = new Fx(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -15823,7 +15851,7 @@ var Tw = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), ex(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), ix(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -15846,7 +15874,7 @@ var Tw = class {
 			}
 		}
 	}
-}, jw = 4096, Mw = class {
+}, Fw = 4096, Iw = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -15857,7 +15885,7 @@ var Tw = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await sS(n, e, t)
+			data: await dS(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -15865,7 +15893,7 @@ var Tw = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && vS(await lS(r.key, n, t.data), r.origin);
+		return r && SS(await pS(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -15873,20 +15901,20 @@ var Tw = class {
 		let o = await this.connect(), s = this.caches.get(o) ?? /* @__PURE__ */ new Map();
 		this.caches.set(o, s);
 		let c = s.get(r + t);
-		c || (s.size >= jw && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		c || (s.size >= Fw && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await rS(r ? await iS(t) : t)
+			key: await sS(r ? await cS(t) : t)
 		})), s.set(r + t, c));
 		try {
 			let t = await c;
-			return t.resource === n && _S(e, t.origin) ? t : null;
+			return t.resource === n && xS(e, t.origin) ? t : null;
 		} catch (e) {
 			if (s.delete(r + t), ["forbidden", "bad_request"].includes(a(e).code)) return null;
 			throw e;
 		}
 	}
-}, Nw = class {
+}, Lw = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -15941,26 +15969,26 @@ var Tw = class {
 				data: await crypto.subtle.encrypt({
 					name: "AES-GCM",
 					iv: i
-				}, r, m(JSON.stringify(n)))
+				}, r, g(JSON.stringify(n)))
 			}), n;
 		});
 	}
-}, Pw = 3e3, Fw = /* @__PURE__ */ new Map();
-async function Iw(e, t, n) {
-	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await ce(r);
-	t && await Bw(o, a, t);
+}, Rw = 3e3, zw = /* @__PURE__ */ new Map();
+async function Bw(e, t, n) {
+	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await le(r);
+	t && await Ww(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: tb,
+		state: rb,
 		device: "",
 		client: null
-	}, l = new Tb({
+	}, l = new kb({
 		origin: e,
 		vault: o,
-		deviceName: f(navigator.userAgent),
+		deviceName: m(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => GC(),
+		eraseSiteData: async () => YC(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -15973,43 +16001,43 @@ async function Iw(e, t, n) {
 		session: c
 	};
 }
-async function Lw({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await Iw(o, i, a);
+async function Vw({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await Bw(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new jb(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(Iy(e));
+		await (n ? new Fb(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(Ry(e));
 	}
-	await Rw(s, r), u.device = u.state.device;
-	let d = await Vw(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), ab(() => void s.active()), d;
+	await Hw(s, r), u.device = u.state.device;
+	let d = await Gw(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), sb(() => void s.active()), d;
 }
-async function Rw(e, t) {
-	let n = new Ab(e.confirmationHost);
+async function Hw(e, t) {
+	let n = new Pb(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, Pw));
+			await new Promise((e) => setTimeout(e, Rw));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function zw({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = Fw.get(n) ?? new Ab((await Iw(n)).agent.confirmationHost);
-	Fw.set(n, r), await r.confirm(t);
+async function Uw({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = zw.get(n) ?? new Pb((await Bw(n)).agent.confirmationHost);
+	zw.set(n, r), await r.confirm(t);
 }
-async function Bw(e, t, n) {
-	let r = await e.get("trust") ?? await wy(t);
+async function Ww(e, t, n) {
+	let r = await e.get("trust") ?? await Ey(t);
 	if (!r) throw new i("no_accounts");
-	await e.put("trust", await Cy(r, n));
+	await e.put("trust", await Ty(r, n));
 }
-async function Vw(e, t, n, r) {
-	return Aw.start({
+async function Gw(e, t, n, r) {
+	return Pw.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new Mw(() => t.keys()),
-		outbox: new Nw(n, r),
+		keyring: new Iw(() => t.keys()),
+		outbox: new Lw(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -16022,51 +16050,51 @@ async function Vw(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function Hw() {
+function Kw() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function Uw({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return Ww(e, r, async (e) => e.signInWithKey(t, await ps(n)));
+async function qw({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return Jw(e, r, async (e) => e.signInWithKey(t, await hs(n)));
 }
-async function Ww(e, t, n) {
-	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = fe();
-	t && await Bw(a, i, t);
-	let o = null, s = new Tb({
+async function Jw(e, t, n) {
+	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = pe();
+	t && await Ww(a, i, t);
+	let o = null, s = new kb({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: Hw(),
+		alone: Kw(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(Iy(e)), o = await Vw(r, s, a, Hw());
+		await s.start(), await n(s).catch(Ry(e)), o = await Gw(r, s, a, Kw());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function Gw({ server: e, assertion: t, identityFingerprint: n }) {
-	return Ww(e, n, async (e) => {
+function Yw({ server: e, assertion: t, identityFingerprint: n }) {
+	return Jw(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
 // src/lib/messaging/matches.ts
-var Kw = "[\\p{Script=Latin}\\p{Nd}]", qw = RegExp(`^${Kw}`, "u"), Jw = RegExp(`${Kw}$`, "u"), Yw = /[^][\p{M}\uff9e\uff9f]*/gu, Xw = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Zw = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function Qw(e, t) {
-	let n = t.map(Xw).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (qw.test(e) ? `(?<!${Kw})` : "") + Zw(e) + (Jw.test(e) ? `(?!${Kw})` : ""));
+var Xw = "[\\p{Script=Latin}\\p{Nd}]", Zw = RegExp(`^${Xw}`, "u"), Qw = RegExp(`${Xw}$`, "u"), $w = /[^][\p{M}\uff9e\uff9f]*/gu, eT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), tT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function nT(e, t) {
+	let n = t.map(eT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Zw.test(e) ? `(?<!${Xw})` : "") + tT(e) + (Qw.test(e) ? `(?!${Xw})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(Yw)) for (r += Xw(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll($w)) for (r += eT(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -16080,4 +16108,4 @@ function Qw(e, t) {
 	}
 	return a;
 }
-export { i as Failure, Zy as Meeting, r as SottoRoom, zw as confirmSignIn, Uw as connectBot, Lw as connectMessaging, Gw as connectSignedUser, my as isBot, Xy as join, Qw as locateMatches, eb as resetLinks };
+export { i as Failure, $y as Meeting, r as SottoRoom, Uw as confirmSignIn, qw as connectBot, Vw as connectMessaging, Yw as connectSignedUser, gy as isBot, Qy as join, nT as locateMatches, nb as resetLinks };

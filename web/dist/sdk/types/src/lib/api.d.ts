@@ -23,7 +23,7 @@ export type Authorize = (method: string, path: string, refused: Refused | null) 
 /** Has requests that carry no token of their own say who asks. */
 export declare function authorizeBy(by: Authorize): void;
 export declare function post<T>(path: string, body: object, bearer?: string): Promise<T>;
-export declare function call<T>(method: string, path: string, body?: object, bearer?: string, refused?: Refused | null): Promise<T>;
+export declare function call<T>(method: string, path: string, body?: object, bearer?: string): Promise<T>;
 /** Creates a room. Like every room of the web client, it is guarded. */
 export declare function openMeeting(ownerToken?: string, request?: MeetingRequest): Promise<Meeting>;
 export declare function joinToken(room: string, name: string, hostToken?: string): Promise<TokenReply>;

@@ -226,6 +226,7 @@ export interface Identity {
     "EnrollmentToken": {
         readonly "created": string;
         readonly "devices": number;
+        readonly "ended"?: boolean;
         readonly "id": string;
         readonly "name": string;
         readonly "token"?: string;
@@ -476,6 +477,7 @@ export interface Identity {
     };
     "MailState": {
         readonly "alertsAllowed": boolean;
+        readonly "alertsOnly"?: boolean;
         readonly "failure"?: string;
         readonly "fixedLinkUrl"?: string;
         readonly "fromFile": boolean;
@@ -1187,6 +1189,9 @@ export interface Messaging {
     "Listings": {
         readonly "next"?: string;
         readonly "spaces": readonly (Messaging["Listing"])[];
+    };
+    "Loss": {
+        readonly "messages": number;
     };
     "Member": {
         readonly "account": string;

@@ -57,6 +57,7 @@ export declare class Agent {
     private kms;
     private timer;
     private checked;
+    private refreshDueSince;
     private isStopped;
     private lastActivity;
     private readonly wipe;
@@ -131,6 +132,8 @@ export declare class Agent {
     private trust;
     private request;
     private authorized;
+    /** Like `fresh`, but returns the old tokens if the identity service is slow or unavailable. */
+    private refreshIfReachable;
     /** What is kept, with tokens that are good; stale is one that was refused. */
     private fresh;
     private leave;

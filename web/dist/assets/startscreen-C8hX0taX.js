@@ -1,0 +1,2 @@
+
+export{r as StartScreen}from"./startscreen-BA-3b-uP.js";
