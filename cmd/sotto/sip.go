@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/sipserver"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
+	"github.com/sotto-edge/sotto/internal/feature/sip/attach"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
@@ -41,7 +42,7 @@ func (c sipServe) Run(env environment) error {
 	return location(c.sipLocation).RunServer(env, func(opts daemon.Options) error {
 		gateway := sipserver.Config{
 			Dir: cmp.Or(c.Data, datadir.SIP(opts.DataDir)), Backups: backups.ScheduleOf(opts.Config.Backup), Version: version, Log: slog.Default(),
-			CPUProfile: c.CPUProfile, PublicAddresses: opts.Config.Media.PublicAddresses,
+			CPUProfile: c.CPUProfile, PublicAddresses: opts.Config.Media.PublicAddresses, Site: attach.DescribeSite(opts.Config.Cluster),
 		}
 		if opts.Config.Log.Format != "json" {
 			gateway.Stdout = env.Out // for the banner

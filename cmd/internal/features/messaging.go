@@ -14,7 +14,7 @@ func (a *installation) openMessaging() (err error) {
 	}
 	c := a.State
 	if a.messaging, err = messaging.Open(messaging.Config{
-		Settings: a.Settings, DataDir: a.DataDir, Seed: c.Seed, Store: c.Store, Database: c.Database, Grants: a.Access,
+		Settings: a.Settings, DataDir: a.DataDir, Seed: c.Seed, Store: c.Store, Database: c.Database, Grants: a.Access, Copies: c.Copies,
 		Accounts: a.identity.Follower, IdentityClient: a.identity.Feed, Replays: a.identity.Replays, OnSignOut: a.identity.OnSignOut,
 		KMS: a.kms, Approvals: a.approvals, Pins: a.Pins, Services: a.Services, Cluster: a.Cluster, Public: a.Mux, Lines: a.phones,
 		Activity: c.Events.Activity, Usage: c.Events.Usage, SendWebhook: c.Events.SendWebhook, Log: a.Log, Metrics: a.Metrics,

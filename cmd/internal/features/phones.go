@@ -13,7 +13,7 @@ import (
 func (a *installation) openPhones() {
 	phones := dialin.Config{
 		Seed: a.Seed, Meetings: a.Meetings.Service, Rooms: a.Rooms, Tokens: a.Tokens, Accounts: a.Accounts,
-		Routing: a.Routing, Cluster: a.Cluster, HasChild: a.Settings.SIP.Enabled,
+		Routing: a.Routing, Cluster: a.Cluster, HasChild: a.Settings.SIP.Enabled, IsDatabaseAvailable: a.Database.Available,
 		Activity: a.Events.Activity, Usage: a.Events.Usage, SendWebhook: a.Events.SendWebhook, Log: a.Log, Metrics: a.Metrics,
 	}
 	if a.identity != nil {
@@ -31,7 +31,7 @@ func attachSIPGateway(a *installation) (err error) {
 		return nil
 	}
 	cfg.Settings.ServerURL, cfg.Settings.ServerToken = a.HTTPS.URL, a.phones.Token
-	cfg.PublicAddresses = a.Settings.Media.PublicAddresses
+	cfg.PublicAddresses, cfg.Site = a.Settings.Media.PublicAddresses, attach.DescribeSite(a.Settings.Cluster)
 	if cfg.Settings.CertFile != "" {
 		files := tlscert.Files{Cert: cfg.Settings.CertFile, Key: cfg.Settings.KeyFile}
 		if cfg.SIP, err = tlscert.New(tlscert.Config{Files: files}, a.Log.With("for", "sip")); err != nil {

@@ -25,7 +25,7 @@ func RunChild(ctx context.Context, cfg Config) error {
 			return nil
 		}
 		p.settings, p.certificate, p.server = parent.Settings(), parent.GetCertificate, parent.Link()
-		p.PublicAddresses = parent.ListPublicAddresses()
+		p.PublicAddresses, p.Site = parent.ListPublicAddresses(), parent.DescribeSite()
 		return p.serve(ctx)
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
+	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -24,7 +25,8 @@ type monitor struct {
 	handler      *http.ServeMux
 	link         atomic.Pointer[phonelink.Link] // nil while starting
 	loss         supervisor.LossWatcher
-	isOverloaded func() bool // set before link
+	isOverloaded func() bool     // set before link
+	fallback     *store.Fallback // likewise
 }
 
 func newMonitor(version string) *monitor {
@@ -72,6 +74,9 @@ func (m *monitor) checkLink() error {
 		return errors.New("not connected to the server")
 	case m.isOverloaded():
 		return errors.New("overloaded: new calls are refused for lack of CPU time")
+	}
+	if err := m.fallback.CheckSettings(); err != nil {
+		return fmt.Errorf("only emergency calls are placed until the database is available: %w", err)
 	}
 	return nil
 }

@@ -29,6 +29,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
+	"github.com/sotto-edge/sotto/internal/feature/sip/attach"
 	"github.com/sotto-edge/sotto/internal/feature/sip/fraud"
 	"github.com/sotto-edge/sotto/internal/feature/sip/gateway"
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
@@ -56,6 +57,7 @@ type Config struct {
 	CPUProfile string
 	// PublicAddresses is media.public_addresses, the default of sip.public_address.
 	PublicAddresses []string
+	Site            attach.Site
 }
 
 // process holds the components of a running gateway.
@@ -156,11 +158,10 @@ func (p *process) serve(ctx context.Context) (err error) {
 		return err
 	}
 	marker := service.SIPData(p.Dir, p.settings.Database).LossMarker()
-	if err := p.awaitDatabase(ctx, marker); err != nil || ctx.Err() != nil {
-		return err
-	}
 	database, err := p.openStore(ctx, marker)
-	if err != nil {
+	if errors.Is(err, context.Canceled) {
+		return nil
+	} else if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, database.Close()) }()
@@ -191,7 +192,7 @@ func (p *process) serve(ctx context.Context) (err error) {
 	g.Expose(metrics)
 	obs.Expose(metrics, "sotto_sip", func() (fraud.Stats, error) { return guard.Stats(), nil })
 	obs.Expose(metrics, "sotto_sip_store", func() (db.Stats, error) { return database.Stats(), nil })
-	p.monitor.isOverloaded = g.IsOverloaded
+	p.monitor.isOverloaded, p.monitor.fallback = g.IsOverloaded, database.Fallback
 	p.monitor.watchLink(link)
 
 	info := sipapi.GatewayInfo{Name: p.settings.Name, Version: p.Version, Database: database.ID(), StartedAt: time.Now().UTC()}
@@ -229,6 +230,11 @@ func formatAddr(addr netip.AddrPort) string {
 }
 
 func (p *process) openStore(ctx context.Context, marker lossmarker.Marker) (database *store.Store, err error) {
+	if !db.Remote(marker.Store.Database) || p.settings.SecretKey == "" { // a restore must not find a new key
+		if err := errors.Join(p.awaitDatabase(ctx, marker), ctx.Err()); err != nil {
+			return nil, err
+		}
+	}
 	secret, source := p.settings.SecretKey, "sip.secret_key"
 	if secret == "" {
 		source = filepath.Join(p.Dir, datadir.SIPSecretKey)
@@ -240,11 +246,15 @@ func (p *process) openStore(ctx context.Context, marker lossmarker.Marker) (data
 		Database:  marker.Store.Database,
 		Key:       sha256.Sum256([]byte("sotto sip secrets\x00" + secret)),
 		Retention: time.Duration(p.settings.KeepDays) * 24 * time.Hour, Log: p.Log,
+		Dir: p.Dir, Site: p.Site.Region, Autonomy: time.Duration(p.Site.AutonomyHours) * time.Hour,
+		GuardOpen: func(ctx context.Context, open func() error) error {
+			if err := errors.Join(p.awaitDatabase(ctx, marker), ctx.Err()); err != nil {
+				return err
+			}
+			return marker.Open(ctx, p.Log, open)
+		},
 	}
-	err = marker.Open(ctx, p.Log, func() (err error) {
-		database, err = store.Open(ctx, cfg)
-		return err
-	})
+	database, err = store.Open(ctx, cfg)
 	if errors.Is(err, store.ErrWrongKey) {
 		return nil, fmt.Errorf("%w: check %s", err, source)
 	}
@@ -257,6 +267,7 @@ func (p *process) describeGateway() gateway.Config {
 	cfg := gateway.Config{
 		Name: s.Name, Realm: s.Domain, DirectDial: s.DirectDial, Codecs: s.Codecs, Language: s.Language,
 		PromptDir: s.PromptDir, MaxCalls: s.MaxCalls, MediaTimeout: time.Duration(s.MediaTimeout) * time.Second, Logger: p.Log,
+		Autonomous: p.Site.AutonomyHours > 0,
 		Network: gateway.Network{
 			Listen: s.Listen, ListenTLS: s.TLSListen, PublicAddress: public, Certificate: p.certificate,
 			MinRTPPort: uint16(s.FirstPort), MaxRTPPort: uint16(s.LastPort), ContactHost: s.ContactHost, Domain: s.Domain,

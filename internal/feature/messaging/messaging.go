@@ -34,6 +34,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/approvals"
 	"github.com/sotto-edge/sotto/internal/kms/joincheck"
 	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -49,6 +50,7 @@ type Config struct {
 	Store    *store.Store
 	Database *store.Monitor
 	Grants   Grants
+	Copies   *localcopy.Dir // nil unless the site is autonomous
 
 	// Accounts follows the identity service, and IdentityClient sends requests to it.
 	Accounts       *issuer.Follower

@@ -28,7 +28,11 @@ func registerPhoneCalls(m *Messaging, ringer *push.Ringer) {
 	}
 	s := phonecalls.New(cfg)
 	s.Register(m.server)
-	m.PhoneClients = phoneClients{s, m, ringer}
+	rules := contacts.OpenLocalCopy(m.cfg.Copies)
+	if m.cfg.Copies != nil {
+		m.AddTask("copy of the contact rules", func(ctx context.Context) error { return rules.Run(ctx, m.cfg.Database) })
+	}
+	m.PhoneClients = phoneClients{s, m, ringer, rules}
 	m.policy.eraser.Hooks = append(m.policy.eraser.Hooks, phonecalls.Forget)
 	obs.Expose(m.cfg.Metrics, "sotto_messaging_phone_calls", func() (phonecalls.Stats, error) { return s.Stats(), nil })
 }
@@ -38,10 +42,23 @@ type phoneClients struct {
 	*phonecalls.Service
 	messaging *Messaging
 	ringer    *push.Ringer // nil without Web Push
+	rules     *contacts.LocalCopy
 }
 
 // CheckContact also covers a user whose web clients take no calls.
-func (p phoneClients) CheckContact(ctx context.Context, c phoneline.Contact) (verdict phoneline.Verdict, _ error) {
+func (p phoneClients) CheckContact(ctx context.Context, c phoneline.Contact) (verdict phoneline.Verdict, err error) {
+	err = p.messaging.cfg.Database.Do(ctx, func(ctx context.Context) (err error) {
+		verdict, err = p.readVerdict(ctx, c)
+		return err
+	})
+	if err != nil && p.messaging.cfg.Copies != nil {
+		verdict.HasRules = true // so that the gateway refuses calls once the copy has expired
+		verdict.Separated, err = p.rules.IsSeparated(c.User, c.Caller)
+	}
+	return verdict, err
+}
+
+func (p phoneClients) readVerdict(ctx context.Context, c phoneline.Contact) (verdict phoneline.Verdict, _ error) {
 	found, err := p.messaging.cfg.Accounts.Statuses().LookUp(ctx, c.User)
 	if err != nil {
 		return verdict, err

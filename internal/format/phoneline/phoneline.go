@@ -30,6 +30,7 @@ type Line struct {
 	Emergency bool   `json:"emergency,omitempty" doc:"Emergency calls have a trunk."`
 
 	EmergencyPattern string `json:"emergencyPattern,omitempty" doc:"Regular expression that matches the emergency numbers."`
+	EmergencyPass    string `json:"emergencyPass,omitempty" doc:"Lets this device call emergency numbers while the database is unavailable."`
 }
 
 // Party is the other end of a call.
@@ -82,6 +83,11 @@ type Clients interface {
 	ReportRing(ctx context.Context, r Ring) (string, error)
 	// ClaimLeg gives a call to the first of a user's clients that asks. Others get ErrNoCall.
 	ClaimLeg(ctx context.Context, user, domain, id string) (Leg, error)
+}
+
+// PassIssuer is a Directory that issues Line.EmergencyPass.
+type PassIssuer interface {
+	IssueEmergencyPass(user, device string) string
 }
 
 // Directory knows the lines of users.

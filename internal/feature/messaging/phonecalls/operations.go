@@ -55,9 +55,13 @@ type changeInput struct {
 func (s *Service) Register(server *api.Server) {
 	registerForPeople(server, api.Operation("get-phone-line", http.MethodGet, "/phone", "Get your extension and number"),
 		func(ctx context.Context, _ string, _ *struct{}) (phoneline.Line, error) {
-			line, err := s.cfg.Lines.FindLine(ctx, api.CallerOf(ctx).Claims.Subject)
+			claims := api.CallerOf(ctx).Claims
+			line, err := s.cfg.Lines.FindLine(ctx, claims.Subject)
 			if err != nil {
 				return line, wire.Errorf(wire.CodeUnavailable, "the SIP gateway does not respond")
+			}
+			if passes, ok := s.cfg.Lines.(phoneline.PassIssuer); ok && line.Emergency {
+				line.EmergencyPass = passes.IssueEmergencyPass(claims.Subject, claims.Device)
 			}
 			return line, nil
 		})

@@ -53,6 +53,8 @@ type GatewayInfo struct {
 	StartedAt time.Time           `json:"startedAt"`
 	Calls     int                 `json:"calls"`
 	Trunks    []store.TrunkStatus `json:"trunks"`
+
+	CopyProblem string `json:"copyProblem,omitempty" doc:"Why a local copy of the settings cannot be used or written."`
 }
 
 // Config configures the handler.

@@ -44,6 +44,9 @@ type transferInput struct {
 func (h handlers) registerCalls() {
 	register(h, adminaccess.SIPRead, "list-sip-gateways", http.MethodGet, "/gateways", "List the gateways and the state of their trunks", func(context.Context, *struct{}) (*body[GatewayList], error) {
 		info := h.Info
+		if err := h.Store.Fallback.FindProblems(); err != nil {
+			info.CopyProblem = err.Error()
+		}
 		info.Calls, info.Trunks = len(h.Gateway.Calls()), copyList(h.Gateway.Trunks())
 		return &body[GatewayList]{GatewayList{[]GatewayInfo{info}}}, nil
 	})

@@ -5,12 +5,27 @@ package attach
 
 import "github.com/sotto-edge/sotto/control/config"
 
+// Site is what a gateway needs of the section [cluster].
+type Site struct {
+	Region        string
+	AutonomyHours int
+}
+
+// DescribeSite returns the zero value unless the site is autonomous.
+func DescribeSite(c config.Cluster) Site {
+	if c.AutonomyHours == 0 {
+		return Site{}
+	}
+	return Site{c.Region, c.AutonomyHours}
+}
+
 // attachment is what the appliance sends, as a stream of JSON values: on connecting, and whenever a
 // certificate changes.
 type attachment struct {
 	Settings config.SIP // with ServerURL and ServerToken set
 	// PublicAddresses is media.public_addresses, the default of sip.public_address.
 	PublicAddresses []string
+	Site            Site
 	// ServerAddr is the local address of the HTTPS port, which ServerURL may not resolve to.
 	ServerAddr string
 	// ServerCertificate is the DER certificate that the HTTPS port presents for ServerURL.

@@ -27,6 +27,7 @@ type Config struct {
 	HTTPS, SIP *tlscert.Source // the same unless sip.cert_file is set
 	// PublicAddresses is media.public_addresses, the default of sip.public_address.
 	PublicAddresses []string
+	Site            Site
 }
 
 // Parent is the appliance's end.
@@ -75,7 +76,7 @@ func (p *Parent) sendAttachments(ctx context.Context, conn net.Conn) (err error)
 			_, _ = io.Copy(io.Discard, conn)
 		}
 	})
-	next := attachment{Settings: p.cfg.Settings, PublicAddresses: p.cfg.PublicAddresses, ServerAddr: p.cfg.ServerAddr}
+	next := attachment{Settings: p.cfg.Settings, PublicAddresses: p.cfg.PublicAddresses, Site: p.cfg.Site, ServerAddr: p.cfg.ServerAddr}
 	var confirmed chan struct{}
 	for ctx.Err() == nil {
 		httpsChanged, sipChanged := p.cfg.HTTPS.Changed(), p.cfg.SIP.Changed()

@@ -47,6 +47,9 @@ func (r *Receiver) Settings() config.SIP { return r.latest.Load().Settings }
 // ListPublicAddresses returns the entries of media.public_addresses.
 func (r *Receiver) ListPublicAddresses() []string { return r.latest.Load().PublicAddresses }
 
+// DescribeSite returns the site of the appliance.
+func (r *Receiver) DescribeSite() Site { return r.latest.Load().Site }
+
 // GetCertificate returns the current certificate for SIP over TLS.
 func (r *Receiver) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return &r.latest.Load().keyPair, nil
@@ -111,7 +114,7 @@ func (r *Receiver) receiveFrom(ctx context.Context, conn net.Conn) (err error) {
 		switch previous := r.latest.Swap(next); {
 		case previous == nil:
 			close(r.first)
-		case !reflect.DeepEqual(previous.Settings, next.Settings) || !slices.Equal(previous.PublicAddresses, next.PublicAddresses):
+		case !reflect.DeepEqual(previous.Settings, next.Settings) || !slices.Equal(previous.PublicAddresses, next.PublicAddresses) || previous.Site != next.Site:
 			r.expectRestart()
 			return errSettingsChanged
 		}

@@ -46,6 +46,8 @@ type Config struct {
 	Cluster  *member.Member   // likewise
 	HasChild bool             // this node runs a gateway
 
+	IsDatabaseAvailable func() bool
+
 	Activity    *activity.Log
 	Usage       *usage.Recorder
 	SendWebhook func(kind string, at time.Time, data any) error
@@ -61,11 +63,12 @@ type Phones struct {
 	// Admin serves this feature's part of the admin API.
 	Admin http.Handler
 
-	cfg      Config
-	hub      *phonelink.Hub
-	gateways gatewaySet // the hub's, and in a cluster those of the other nodes
-	verifier hostpin.Verifier
-	clients  phoneline.Clients // nil without messaging
+	cfg       Config
+	hub       *phonelink.Hub
+	gateways  gatewaySet // the hub's, and in a cluster those of the other nodes
+	verifier  hostpin.Verifier
+	clients   phoneline.Clients // nil without messaging
+	emergency *emergencyRelay   // nil without an identity service
 	// lastDatabase is that of the gateway that answered last, which shows that telephones are in use.
 	lastDatabase atomic.Pointer[string]
 }
@@ -81,11 +84,12 @@ func Open(cfg Config) *Phones {
 	p.hub.ServeTransfers(p.gateways)
 	if cfg.Users != nil {
 		p.hub.ServeUsers(p.checkUsers)
+		p.serveEmergencyCalls()
 	}
 	p.Admin = newAdminAPI(p.Token, p.gateways.Gateways, p.hub.Gateways)
 	signaling.SetTelephony(cfg.Meetings, p)
 	p.AddRoute(p.hub, phonelink.Pattern)
-	p.Findings = p.reportFailingTrunks
+	p.Findings = p.reportGatewayProblems
 	p.Close = func() error { p.hub.Close(); return nil }
 	obs.Expose(cfg.Metrics, "sotto_sip_link", func() (phonelink.Stats, error) { return p.hub.Stats(), nil })
 	return p

@@ -54,7 +54,8 @@ func (a *peerAdmin) servePeer(w http.ResponseWriter, r *http.Request) {
 	fail := func(w http.ResponseWriter, _ *http.Request, err error) { describeGatewayFailure(err).Write(w) }
 	for _, c := range a.own.ListConnections() {
 		if c.ID == r.PathValue("link") {
-			gateway := &httputil.ReverseProxy{Transport: c.Admin, Rewrite: func(*httputil.ProxyRequest) {}, ErrorHandler: fail}
+			_ = http.NewResponseController(w).EnableFullDuplex() // for an emergency stream; HTTP/1.1 supports it
+			gateway := &httputil.ReverseProxy{Transport: c.Admin, Rewrite: func(*httputil.ProxyRequest) {}, ErrorHandler: fail, FlushInterval: -1}
 			http.StripPrefix(peerAdminPrefix+c.ID, gateway).ServeHTTP(w, r)
 			return
 		}

@@ -5,8 +5,8 @@
 //
 // Guarantees:
 //   - Caps hold across restarts and across gateways that share a database.
-//   - No call is authorized while the database is unavailable.
-//   - Record does not wait for the database, and CDRs are queued in memory during an outage.
+//   - No call is authorized while the database is unavailable, except at an autonomous site.
+//   - Record does not wait for the database, and CDRs are spooled to disk during an outage.
 package fraud
 
 import (
@@ -200,7 +200,7 @@ func (g *Guard) raiseAlert(ctx context.Context, policy store.Policy, a store.Att
 		if _, exists := g.cfg.Store.Snapshot().FindBlock(block.Kind, block.Value, now); exists {
 			return
 		}
-		if err := g.cfg.Store.PutBlock(ctx, block); err != nil {
+		if err := g.cfg.Store.Ledger.AddBlock(ctx, block); err != nil {
 			alert.Message += fmt.Sprintf(" (the block could not be stored: %v)", err)
 		} else {
 			alert.Block = &block
@@ -237,6 +237,8 @@ func (g *Guard) renewPermits(ctx context.Context) error {
 	if len(ids) == 0 {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	defer cancel()
 	return g.cfg.Store.RenewAttempts(ctx, ids, now)
 }
 

@@ -13,7 +13,7 @@ import (
 
 const (
 	maxQueuedCDRs = 10000
-	flushTimeout  = 5 * time.Second // for the queued CDRs at shutdown
+	flushTimeout  = 5 * time.Second // for one CDR, and for all queued ones at shutdown
 )
 
 // Record queues the CDR of an ended or refused call. Storing it releases the call's permit and
@@ -59,45 +59,84 @@ func (g *Guard) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 		case <-g.queued:
+		case <-g.cfg.Store.Spool.Ready():
 		case <-renew:
 			if err := g.renewPermits(ctx); err != nil && ctx.Err() == nil {
 				g.cfg.Log.Warn("renewing dial-out permits failed", "err", err)
 			}
 		}
-		if err := g.storeQueued(ctx); err != nil && ctx.Err() == nil {
+		if err := errors.Join(g.storeQueued(ctx), g.storeSpooled(ctx)); err != nil && ctx.Err() == nil {
 			g.cfg.Log.Warn("storing CDRs failed, will retry", "err", err)
 		}
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
 	defer cancel()
+	defer func() { _ = g.storeSpooled(ctx) }() // the next process stores the rest
 	if g.storeQueued(ctx) != nil {
 		for c, ok := g.peekCDR(); ok; c, ok = g.peekCDR() {
 			g.dropCDR(c)
-			g.popCDR(0)
+			g.popCDR()
 		}
 	}
 	return nil
 }
 
+// storeQueued moves the queued CDRs to the database or, failing that, to the spool.
 func (g *Guard) storeQueued(ctx context.Context) error {
-	for c, ok := g.peekCDR(); ok; c, ok = g.peekCDR() {
-		if c.Direction == store.Outbound {
-			if err := g.reviewCall(ctx, &c); err != nil {
-				return err
+	for c, ok := g.peekCDR(); ok && !errors.Is(ctx.Err(), context.Canceled); c, ok = g.peekCDR() {
+		switch err := g.storeCDR(ctx, &c); {
+		case err == nil:
+			g.reportStored(c)
+		case !errors.Is(err, store.ErrMoved):
+			if failure := g.cfg.Store.Spool.Add(c); failure != nil {
+				return errors.Join(err, failure)
 			}
 		}
-		if err := g.cfg.Store.AddCDR(ctx, c); errors.Is(err, store.ErrMoved) {
-			g.popCDR(0)
-			continue
-		} else if err != nil {
+		g.popCDR()
+	}
+	return nil
+}
+
+func (g *Guard) storeCDR(ctx context.Context, c *store.CDR) error {
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	defer cancel()
+	if c.Direction == store.Outbound {
+		if err := g.reviewCall(ctx, c); err != nil {
 			return err
 		}
-		g.popCDR(1)
-		if g.cfg.OnCDR != nil {
-			g.cfg.OnCDR(c)
+	}
+	return g.cfg.Store.AddCDR(ctx, *c)
+}
+
+// storeSpooled gives way to a new CDR, whose call holds a permit.
+func (g *Guard) storeSpooled(ctx context.Context) error {
+	for len(g.queued) == 0 {
+		bounded, cancel := context.WithTimeout(ctx, flushTimeout)
+		c, err := g.cfg.Store.Spool.StoreOldest(bounded)
+		switch cancel(); {
+		case err == nil:
+			g.reportStored(c)
+		case errors.Is(err, store.ErrNotFound):
+			return nil
+		case errors.Is(err, store.ErrDamagedCDR):
+			g.mu.Lock()
+			g.stats.CDRsDropped++
+			g.mu.Unlock()
+			g.cfg.Log.Error("CDR not stored", "err", err)
+		case !errors.Is(err, store.ErrMoved):
+			return err
 		}
 	}
 	return nil
+}
+
+func (g *Guard) reportStored(c store.CDR) {
+	g.mu.Lock()
+	g.stats.CDRsStored++
+	g.mu.Unlock()
+	if g.cfg.OnCDR != nil {
+		g.cfg.OnCDR(c)
+	}
 }
 
 // reviewCall applies the rules for ended calls, and notes in the CDR those that it triggers.
@@ -131,11 +170,10 @@ func (g *Guard) peekCDR() (store.CDR, bool) {
 	return g.queue[0], true
 }
 
-func (g *Guard) popCDR(stored int64) {
+func (g *Guard) popCDR() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.queue = g.queue[1:]
-	g.stats.CDRsStored += stored
 }
 
 // dropCDR logs a CDR that cannot be stored, so that it can still be billed.

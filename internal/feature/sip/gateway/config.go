@@ -14,6 +14,9 @@ import (
 
 // Config configures a Gateway.
 type Config struct {
+	// Autonomous means that cluster.autonomy_hours is set.
+	Autonomous bool
+
 	// Store, Guard and Link are required. The caller runs them, and stops them after Run has returned.
 	Store *store.Store
 	Guard *fraud.Guard

@@ -121,6 +121,9 @@ func (f *failover) sync(state string) bool {
 		if _, ok := slices.BinarySearch(owned, c.id); ok || !claimable {
 			continue
 		}
+		if c.describe().Emergency && f.g.cfg.Store.Peers.HasEnded(ctx, c.id) {
+			continue // another gateway claimed it during an outage, and could not resume it
+		}
 		if f.savedAt[c].Equal(now) {
 			c.end(endingMoved) // no effect on a call whose CDR has replaced its checkpoint
 		} else {
@@ -161,7 +164,7 @@ func (f *failover) claimCalls() {
 	for _, w := range f.leases.others {
 		limit := f.countClaimable()
 		// The lock on the data directory shows that other owners of an SQLite database have exited.
-		if limit <= 0 || f.g.cfg.Store.Shared() && !f.leases.isExpired(w) {
+		if limit <= 0 || f.g.cfg.Store.Shared() && (!f.leases.isExpired(w) || f.g.cfg.Store.Peers.MayBeCutOff(w.Lease)) {
 			continue
 		}
 		// The lease of a new owner must be stored before its calls are, or a crash would strand them.

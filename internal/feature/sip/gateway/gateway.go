@@ -82,7 +82,12 @@ func New(cfg Config) (*Gateway, error) {
 	g.failover, g.trace, g.board = newFailover(g), trace.NewRecorder(), newSwitchboard(g)
 	g.trace.IsPrefixedCode = func(dialed string) bool { return isPrefixedCode(cfg.Store.Snapshot(), dialed) }
 	g.webClients = newWebClients(g.board)
-	g.users = &userSync{store: cfg.Store, link: cfg.Link, log: g.log, checked: make(chan struct{})}
+	g.users = &userSync{store: cfg.Store, link: cfg.Link, log: g.log, checked: make(chan struct{}), interval: userCheckInterval}
+	if cfg.Autonomous {
+		g.users.interval = siteCheckInterval
+		g.board.contacts.exist.Store(true) // a restart must not lift them
+	}
+	g.calls.checkSettings = cfg.Store.Fallback.CheckSettings
 	g.trunks = newTrunkSet(cfg.Store.Snapshot(), cfg.Network.RootCAs, g.log)
 	var err error
 	if g.codecs, err = parseCodecs(cfg.Codecs); err != nil {

@@ -125,7 +125,7 @@ func (s *peerSet) listOthers() []store.Peer {
 	if others := s.others.Load(); others != nil {
 		return *others
 	}
-	return nil
+	return s.table.ListSite()
 }
 
 // listBranches returns a branch for each of the other gateways.
@@ -156,6 +156,9 @@ func (s *peerSet) listBranches(d *dialing, to callerID, r peerRequest) (branches
 
 func (s *peerSet) readRequest(invite *ua.Invite) (r peerRequest, _ error) {
 	text, err := s.open(s.table.Self()+" "+invite.CallID, invite.Header(peerHeader))
+	if former := s.table.FindFormer(); err != nil && former != "" {
+		text, err = s.open(former+" "+invite.CallID, invite.Header(peerHeader))
+	}
 	if err != nil || json.Unmarshal(text, &r) != nil {
 		return r, errors.New("the request is not from a gateway of this database")
 	}

@@ -55,6 +55,10 @@ func (s *registrationSync) followPeers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// The lease of a site that is cut off remains. The clocks of gateways agree within peerRequestLifetime.
+	peers = slices.DeleteFunc(peers, func(l store.Lease) bool {
+		return s.g.cfg.Store.Peers.MayBeCutOff(l) && time.Since(l.RenewedAt) > peerRequestLifetime
+	})
 	for _, known := range s.peers {
 		if !slices.ContainsFunc(peers, func(l store.Lease) bool { return l.Owner == known.Owner }) {
 			s.claimed = false

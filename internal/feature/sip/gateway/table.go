@@ -14,13 +14,16 @@ var (
 	errGatewayFull = errors.New("the gateway is at its call limit")
 	errSourceFull  = errors.New("the source is over its fair share of calls")
 	errTrunkFull   = errors.New("the trunk is at its call limit")
+
+	errEmergencyOnly = errors.New("only emergency calls are possible without the database")
 )
 
 // callTable holds the calls in progress and enforces the limits on their number.
 type callTable struct {
-	maxCalls     int
-	isOverloaded func() bool
-	running      sync.WaitGroup
+	maxCalls      int
+	isOverloaded  func() bool
+	checkSettings func() error // store.Fallback.CheckSettings
+	running       sync.WaitGroup
 
 	mu      sync.Mutex
 	closed  bool
@@ -36,7 +39,10 @@ type tableEntry struct {
 }
 
 func newCallTable(maxCalls int) *callTable {
-	return &callTable{maxCalls: maxCalls, isOverloaded: func() bool { return false }, byID: map[string]*tableEntry{}, onTrunk: map[string]int{}}
+	return &callTable{
+		maxCalls: maxCalls, isOverloaded: func() bool { return false }, checkSettings: func() error { return nil },
+		byID: map[string]*tableEntry{}, onTrunk: map[string]int{},
+	}
 }
 
 // add admits a call. source is valid only for an unauthenticated caller, which gets a fair share of
@@ -52,6 +58,8 @@ func (t *callTable) add(c *call, source netip.Addr) error {
 	switch {
 	case t.closed:
 		return errStopping
+	case t.checkSettings() != nil:
+		return errEmergencyOnly
 	case left <= 0:
 		return errGatewayFull
 	case t.isOverloaded():

@@ -15,6 +15,8 @@ import (
 
 const (
 	userCheckInterval = 2 * time.Second
+	// siteCheckInterval applies revocations promptly when the link of an autonomous site returns.
+	siteCheckInterval = 500 * time.Millisecond
 	// userSweepInterval finds the users that a restore of the identity service has lost. Its status
 	// list has no record of them.
 	userSweepInterval = time.Hour
@@ -26,33 +28,41 @@ const (
 // userSync keeps accounts and extensions in step with their users. Each check compares all users,
 // so it catches up after downtime or a restore. The states are stored, and hold during an outage.
 type userSync struct {
-	store   *store.Store
-	link    *phonelink.Link
-	log     *slog.Logger
-	checked chan struct{} // closed after the first check, or after firstCheckTimeout
+	store    *store.Store
+	link     *phonelink.Link
+	log      *slog.Logger
+	checked  chan struct{} // closed after the first check, or after firstCheckTimeout
+	interval time.Duration
 }
 
 func (s *userSync) run(ctx context.Context) {
 	markChecked := sync.OnceFunc(func() { close(s.checked) })
 	defer markChecked()
 	defer time.AfterFunc(firstCheckTimeout, markChecked).Stop()
-	var sweepAt time.Time
-	for failing := false; ctx.Err() == nil; run.Sleep(ctx, userCheckInterval) {
+	var sweeping sync.WaitGroup
+	defer sweeping.Wait()
+	startSweeps := sync.OnceFunc(func() { sweeping.Go(func() { s.sweepUsers(ctx) }) })
+	for failing := false; ctx.Err() == nil; run.Sleep(ctx, s.interval) {
 		_, err := s.checkUsers(ctx, false)
 		if err == nil {
 			markChecked()
-		}
-		if err == nil && time.Now().After(sweepAt) {
-			var complete bool
-			sweepAt = time.Now().Add(userSweepRetry)
-			if complete, err = s.checkUsers(ctx, true); complete {
-				sweepAt = time.Now().Add(userSweepInterval)
-			}
+			startSweeps()
 		}
 		if err != nil && !failing && ctx.Err() == nil {
 			s.log.Warn("sip: cannot check the users of accounts; their last known states apply", "error", err)
 		}
 		failing = err != nil
+	}
+}
+
+// sweepUsers runs beside the checks, which must not wait for an unreachable identity service.
+func (s *userSync) sweepUsers(ctx context.Context) {
+	for ctx.Err() == nil {
+		if complete, _ := s.checkUsers(ctx, true); complete { // the checks log a lasting failure
+			run.Sleep(ctx, userSweepInterval)
+		} else {
+			run.Sleep(ctx, userSweepRetry)
+		}
 	}
 }
 

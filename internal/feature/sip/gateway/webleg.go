@@ -280,11 +280,7 @@ func (l *webLeg) handleEvent(event client.Event) {
 		l.startCall(command.PostDial)
 		signal(l.statusDue)
 	}
-	for _, key := range []byte(command.Keys) {
-		if strings.IndexByte("0123456789*#,", key) >= 0 && len(l.pendingKeys) < queuedWebKeys {
-			l.pendingKeys <- key
-		}
-	}
+	l.queueKeys(command.Keys)
 	if l.transferred == nil && command.TransferTo+command.JoinKey != "" {
 		result := make(chan *dialFailure, 1)
 		l.transferred = result
@@ -316,6 +312,14 @@ func (l *webLeg) transferCall(command webCommand) *dialFailure {
 		return l.g.board.transfer(l.call, command.TransferTo)
 	}
 	return failUnanswered().setCause(failedOver)
+}
+
+func (l *webLeg) queueKeys(keys string) {
+	for _, key := range []byte(keys) {
+		if strings.IndexByte("0123456789*#,", key) >= 0 && len(l.pendingKeys) < queuedWebKeys {
+			l.pendingKeys <- key
+		}
+	}
 }
 
 func (l *webLeg) sendKeys() {

@@ -62,6 +62,9 @@ func newGatewayHandler(dialIn *dialInSource, h Handlers) http.Handler {
 	if lines, ok := h.Dialer.(phoneline.Directory); ok {
 		mux.Handle("POST "+adminPrefix+linePath, rpc.NewHandler(newServer(), lines.FindLine))
 	}
+	if dialer, ok := h.Dialer.(EmergencyDialer); ok {
+		mux.HandleFunc("POST "+adminPrefix+emergencyPath, func(w http.ResponseWriter, r *http.Request) { serveEmergencyStream(w, r, dialer) })
+	}
 	if h.Admin != nil {
 		mux.Handle(adminPrefix+"/", http.StripPrefix(adminPrefix, h.Admin))
 	}

@@ -44,19 +44,27 @@ var (
 
 // AddAttempt passes the attempts of the last AttemptWindow to decide, and stores the new attempt in
 // the state that decide returns, or not at all for "". Both happen in one serializable transaction,
-// so concurrent gateways cannot exceed a cap. decide may run several times.
+// so concurrent gateways cannot exceed a cap. decide may run several times. While an autonomous site is
+// cut off, the Ledger takes the place of the database.
 func (s *Store) AddAttempt(ctx context.Context, a Attempt, decide func(history []Attempt) (state string)) error {
-	return s.db.Update(ctx, func(tx *db.Tx) error {
+	a.RenewedAt = a.StartedAt
+	err := s.db.Update(ctx, func(tx *db.Tx) error {
 		history, err := readAttempts(tx, a.StartedAt.Add(-AttemptWindow))
 		if err != nil {
 			return err
 		}
-		if state := decide(history); state != "" {
+		if a.State = decide(history); a.State != "" {
 			at := db.Micros(a.StartedAt)
-			_, err = tx.Exec(insertAttempt, a.ID, at, a.User, a.Room, a.Number, state, at)
+			_, err = tx.Exec(insertAttempt, a.ID, at, a.User, a.Room, a.Number, a.State, at)
 		}
 		return err
 	})
+	if s.Ledger.canReplace(err) {
+		return s.Ledger.addAttempt(a, decide)
+	} else if err == nil && a.State != "" {
+		s.Ledger.noteAttempt(a)
+	}
+	return err
 }
 
 // Attempts returns the attempts that started after the given time.
@@ -65,11 +73,15 @@ func (s *Store) Attempts(ctx context.Context, since time.Time) (history []Attemp
 		history, err = readAttempts(tx, since)
 		return err
 	})
+	if s.Ledger.canReplace(err) {
+		return s.Ledger.listAttempts(since), nil
+	}
 	return history, err
 }
 
 // RenewAttempts records that calls are still active.
 func (s *Store) RenewAttempts(ctx context.Context, ids []string, now time.Time) error {
+	s.Ledger.updateActive(ids, func(a *Attempt) { a.RenewedAt = now })
 	return s.db.Update(ctx, func(tx *db.Tx) error {
 		for _, id := range ids {
 			if _, err := tx.Exec(renewAttempt, db.Micros(now), id); err != nil {

@@ -26,7 +26,7 @@ type Binding struct {
 
 // BindingTable holds the registrations of the database's gateways, encrypted.
 type BindingTable struct {
-	db       *db.Store
+	db       *connection
 	aead     cipher.AEAD
 	owner    string
 	settings func() *Snapshot

@@ -46,12 +46,19 @@ func (c *CDR) Complete() {
 // AddCDR stores a completed CDR, deletes the call's checkpoint and ends its dial-out attempt.
 // Repeating it has no effect. It returns ErrMoved for a call that another gateway has claimed.
 func (s *Store) AddCDR(ctx context.Context, c CDR) error {
+	if c.Direction == Outbound && c.User != "" {
+		s.Ledger.updateActive([]string{c.ID}, func(a *Attempt) { a.State, a.BillSeconds = AttemptEnded, c.BillSeconds })
+	}
+	return storeCDR(ctx, s.db, c, s.owner)
+}
+
+func storeCDR(ctx context.Context, database *connection, c CDR, owner string) error {
 	body, err := json.Marshal(c)
 	if err != nil {
 		return fmt.Errorf("sip store: encode CDR: %w", err)
 	}
-	return s.db.Update(ctx, func(tx *db.Tx) error {
-		if err := replaceCheckpoint(tx, c.ID, s.owner); err != nil {
+	return database.Update(ctx, func(tx *db.Tx) error {
+		if err := replaceCheckpoint(tx, c.ID, owner); err != nil {
 			return err
 		}
 		inserted, err := tx.Exec(insertCDR, c.ID, db.Micros(c.StartedAt), c.Direction, c.Trunk, c.Room, c.From, c.To, string(body))
@@ -122,7 +129,10 @@ func (s *Store) CountCDRs(ctx context.Context, before time.Time) (count int64, e
 
 // Prune deletes CDRs beyond their retention, expired blocks and old dial-out attempts.
 func (s *Store) Prune(ctx context.Context, now time.Time) error {
-	now, err := s.clock.Advance(ctx, now)
+	if s.Fallback.IsOffline() {
+		return db.ErrUnavailable
+	}
+	now, err := s.clock().Advance(ctx, now)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/cipher"
 	"encoding/json"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
@@ -21,9 +22,12 @@ type Peer struct {
 
 // PeerTable lets the gateways of a database find and authenticate each other.
 type PeerTable struct {
-	db    *db.Store
+	db    *connection
 	aead  cipher.AEAD
 	owner string
+
+	former string
+	site   atomic.Pointer[[]Peer]
 }
 
 // Self returns the Peer.Owner of this process.
@@ -62,6 +66,9 @@ func (t *PeerTable) Read(ctx context.Context, owners []string) ([]Peer, error) {
 		}
 		return nil
 	})
+	if err == nil {
+		t.rememberSite(peers)
+	}
 	return peers, err
 }
 

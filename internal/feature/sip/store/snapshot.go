@@ -25,6 +25,8 @@ type Snapshot struct {
 
 	// Replaced is closed when Store.Snapshot returns a newer snapshot.
 	Replaced chan struct{}
+
+	rows []settingRow // for the local copies
 }
 
 // Trunk returns the enabled trunk with the given name.

@@ -4,7 +4,8 @@
 // Call [Open], keep [Store.Run] running, and read settings from [Store.Snapshot].
 //
 // Guarantees:
-//   - Reading settings does no I/O, so calls are routed during a database outage.
+//   - Reading settings does no I/O, so calls are routed during a database outage. With Config.Dir,
+//     a gateway also starts during one; see [Fallback].
 //   - Passwords are stored encrypted and bound to their row: changing a trunk's address in the
 //     database does not redirect its password.
 //   - Gateways that share a PostgreSQL database see a change within two seconds.
@@ -14,22 +15,20 @@ import (
 	"context"
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/sha256"
 	"embed"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	db "github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 const (
@@ -68,27 +67,37 @@ type Config struct {
 	Key       [32]byte      // encrypts passwords
 	Retention time.Duration // how long CDRs are kept; 0 is forever
 	Log       *slog.Logger  // nil discards
+
+	Dir      string        // for local copies and spooled CDRs; empty keeps none
+	Site     string        // cluster.region
+	Autonomy time.Duration // cluster.autonomy_hours
+	// GuardOpen, if set, wraps each attempt to open the database.
+	GuardOpen func(ctx context.Context, open func() error) error
 }
 
 // Store is the open database. It is safe for concurrent use.
 type Store struct {
 	Bindings *BindingTable
 	Peers    *PeerTable
+	Fallback *Fallback
+	Ledger   *Ledger
+	Spool    *Spool
 
-	db        *db.Store
+	db        *connection
 	aead      cipher.AEAD
 	id        string
 	owner     string // of checkpoints; see Lease
 	shared    bool
 	retention time.Duration
-	clock     *db.RetentionClock
+	clock     func() *db.RetentionClock // once the database is open
 	log       *slog.Logger
 
 	publishMu sync.Mutex // orders replacements of snapshot
 	snapshot  atomic.Pointer[Snapshot]
 }
 
-// Open opens or creates the database and loads the settings.
+// Open opens or creates the database and loads the settings. If it starts from a local copy instead, it
+// keeps trying until the context ends.
 func Open(ctx context.Context, cfg Config) (*Store, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -97,40 +106,26 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("sip store: %w", err)
 	}
-	s := &Store{owner: id.New("gw_"), shared: db.Remote(cfg.Database), retention: cfg.Retention, log: cfg.Log}
+	s := &Store{owner: newOwner(cfg), shared: db.Remote(cfg.Database), retention: cfg.Retention, log: cfg.Log}
 	if s.aead, err = cipher.NewGCMWithRandomNonce(block); err != nil {
 		return nil, fmt.Errorf("sip store: %w", err)
 	}
-	s.db, err = db.Open(ctx, db.Config{
-		Database: cfg.Database, Domains: Domains(), Connections: 4, SmallCache: true, Log: cfg.Log,
-	})
-	if err != nil {
+	if cfg.GuardOpen == nil {
+		cfg.GuardOpen = func(_ context.Context, open func() error) error { return open() }
+	}
+	if s.Fallback, err = newFallback(s, cfg); err != nil {
 		return nil, err
 	}
-	s.Bindings = &BindingTable{s.db, s.aead, s.owner, s.Snapshot, s.Shared()}
-	s.Peers = &PeerTable{s.db, s.aead, s.owner}
-	location := ""
-	if !s.shared {
-		host, _ := os.Hostname() // the path alone is enough on one machine
-		location = host + cfg.Database
+	if s.Spool, err = openSpool(s, cfg.Dir); err != nil {
+		return nil, err
 	}
-	s.clock = s.db.NewRetentionClock(time.Now(), cfg.Log)
-	err = s.db.Update(ctx, func(tx *db.Tx) error {
-		if _, err := tx.Exec(insertState, s.aead.Seal(nil, nil, nil, []byte(keyCheckLabel))); err != nil {
-			return err
-		}
-		var check []byte
-		err := tx.One(selectState, nil, new(int64), &check)
-		// The nonce of the check value is random. A restored copy differs in its location.
-		s.id = fmt.Sprintf("%.8x", sha256.Sum256(append(check, location...)))
-		return err
-	})
-	if err == nil {
-		err = s.Refresh(ctx)
-	}
-	if err != nil {
+	s.Ledger = newLedger(s)
+	if err := s.Fallback.openDatabase(ctx, cfg); err != nil {
 		return nil, errors.Join(err, s.db.Close())
 	}
+	s.Bindings = &BindingTable{s.db, s.aead, s.owner, s.Snapshot, s.Shared()}
+	startedAt := time.Now()
+	s.clock = sync.OnceValue(func() *db.RetentionClock { return s.db.store.NewRetentionClock(startedAt, cfg.Log) })
 	return s, nil
 }
 
@@ -142,8 +137,12 @@ func (s *Store) Snapshot() *Snapshot { return s.snapshot.Load() }
 
 // Refresh loads the settings if another gateway has changed them.
 func (s *Store) Refresh(ctx context.Context) error {
+	database := s.db.findStore()
+	if database == nil {
+		return db.ErrUnavailable
+	}
 	var next *Snapshot
-	err := s.db.View(ctx, func(tx *db.Tx) (err error) {
+	err := database.View(ctx, func(tx *db.Tx) (err error) {
 		next, err = s.loadSnapshot(tx)
 		return err
 	})
@@ -155,31 +154,28 @@ func (s *Store) Refresh(ctx context.Context) error {
 
 // Run follows changes by other gateways and deletes expired records until the context ends.
 func (s *Store) Run(ctx context.Context) error {
-	var poll <-chan time.Time
+	tasks := run.NewGroup(ctx)
 	if s.shared {
-		poll = time.Tick(pollInterval)
+		tasks.Go("settings", s.Fallback.followDatabase)
 	}
-	prune := time.NewTimer(0)
-	defer prune.Stop()
-	for {
-		var err error
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-poll:
-			err = s.Refresh(ctx)
-		case now := <-prune.C:
-			err = s.Prune(ctx, now)
-			prune.Reset(pruneInterval)
+	tasks.Go("retention", func(ctx context.Context) error {
+		for ; ctx.Err() == nil; run.Sleep(ctx, pruneInterval) {
+			if err := s.Prune(ctx, time.Now()); err != nil && ctx.Err() == nil {
+				s.log.Warn("SIP database maintenance failed", "err", err)
+			}
 		}
-		if err != nil && ctx.Err() == nil {
-			s.log.Warn("SIP database maintenance failed", "err", err)
-		}
-	}
+		return nil
+	})
+	return tasks.Wait()
 }
 
 // Stats returns the counters of the database.
-func (s *Store) Stats() db.Stats { return s.db.Stats() }
+func (s *Store) Stats() db.Stats {
+	if database := s.db.findStore(); database != nil {
+		return database.Stats()
+	}
+	return db.Stats{}
+}
 
 // Close closes the database.
 func (s *Store) Close() error { return s.db.Close() }
@@ -199,12 +195,12 @@ func (s *Store) publishSnapshot(next *Snapshot) {
 
 // loadSnapshot returns the settings as the transaction sees them.
 func (s *Store) loadSnapshot(tx *db.Tx) (*Snapshot, error) {
-	next := &Snapshot{Policy: DefaultPolicy(), Access: DefaultAccess(), Calling: Calling{RingSeconds: defaultRingSeconds}, Replaced: make(chan struct{})}
+	var revision int64
 	var check []byte
-	if err := tx.One(selectState, nil, &next.Revision, &check); err != nil {
+	if err := tx.One(selectState, nil, &revision, &check); err != nil {
 		return nil, err
 	}
-	if current := s.snapshot.Load(); current != nil && current.Revision == next.Revision {
+	if current := s.snapshot.Load(); current != nil && current.Revision == revision {
 		return current, nil
 	}
 	if _, err := s.aead.Open(nil, nil, check, []byte(keyCheckLabel)); err != nil {
@@ -219,8 +215,16 @@ func (s *Store) loadSnapshot(tx *db.Tx) (*Snapshot, error) {
 	}
 	// PostgreSQL's ORDER BY depends on the collation.
 	slices.SortFunc(rows, func(a, b settingRow) int { return strings.Compare(a.name, b.name) })
+	return decodeSettings(s.aead, revision, rows)
+}
+
+func decodeSettings(aead cipher.AEAD, revision int64, rows []settingRow) (*Snapshot, error) {
+	next := &Snapshot{
+		Revision: revision, Policy: DefaultPolicy(), Access: DefaultAccess(), Calling: Calling{RingSeconds: defaultRingSeconds},
+		Replaced: make(chan struct{}), rows: rows,
+	}
 	for _, row := range rows {
-		if err := decodeSetting(s.aead, next, row); err != nil {
+		if err := decodeSetting(aead, next, row); err != nil {
 			return nil, fmt.Errorf("sip store: read %s %q: %w", row.kind, row.name, err)
 		}
 	}

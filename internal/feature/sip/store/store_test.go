@@ -233,7 +233,7 @@ func TestCDRs(t *testing.T) {
 
 // A backup of a shared database can be restored only if the lease's tables are among its domains.
 func TestDatabaseHasAllDomains(t *testing.T) {
-	versions, err := openStore(t, storetest.SQLite.Fresh(t)).db.Versions(t.Context())
+	versions, err := openStore(t, storetest.SQLite.Fresh(t)).db.store.Versions(t.Context())
 	if err != nil || versions[Domain.Name()] == 0 || versions[sharedstate.Domain.Name()] == 0 {
 		t.Errorf("versions %v, %v", versions, err)
 	}

@@ -4,7 +4,12 @@ import { failureOf } from '../../../lib/api';
 import { Signal } from '../../../ui/signal';
 import type { Shell } from '../shell';
 import { Connection } from './connection';
+import type { ConnectionHooks } from './connection';
 import type { Outcome, Party, Status } from './control';
+import { EmergencyStream } from './emergencystream';
+
+/** How long an emergency call waits for its room and the gateway, before it does without the room. */
+const emergencySetupMs = 4000;
 
 export interface CallState {
   readonly phase: 'connecting' | Status['state'];
@@ -23,6 +28,8 @@ export interface CallOptions {
   readonly isIncoming?: boolean;
   /** Any failure then tells the user to find another phone. */
   readonly isEmergency?: boolean;
+  /** Lets an emergency call fall back to an EmergencyStream. */
+  readonly emergencyPass?: string | undefined;
   /** Keys that the gateway sends after the answer, if its policy allows them. */
   readonly keys?: string;
   /** The held call that the user wants to transfer to this one. */
@@ -39,20 +46,30 @@ export class TelephoneCall {
   joinKey = '';
   /** The number of the other party, if a transfer has replaced the first one. */
   transferredNumber = '';
+  private transport: Connection | EmergencyStream;
+  private readonly hooks: ConnectionHooks;
+  /** Set from the opening of the microphone until the gateway is told to dial. */
+  private fallbackTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(app: Shell, options: CallOptions) {
     this.options = options;
     this.state = new Signal<CallState>({
       phase: 'connecting', party: options.party, connectedAt: 0, muted: false, held: false, transferring: false, outcome: { reason: '' },
     });
-    this.connection = new Connection(app, {
+    this.hooks = {
       joined: () => {
+        this.cancelFallback();
         this.update({ transferring: false }); // a transfer does not survive its gateway
-        this.connection.sendCommand({ held: this.state.get().held, postDial: options.keys ?? '' });
+        this.transport.sendCommand({ held: this.state.get().held, postDial: options.keys ?? '' });
       },
       status: (status) => this.applyStatus(status),
       ended: (outcome) => this.applyRemoteEnd(outcome),
-    });
+    };
+    this.transport = this.connection = new Connection(app, { ...this.hooks, ended: (outcome) => this.handleRoomEnd(outcome) });
+  }
+
+  get hasRoom(): boolean {
+    return this.transport === this.connection;
   }
 
   get isOver(): boolean {
@@ -64,7 +81,10 @@ export class TelephoneCall {
   }
 
   connect(findId: () => Promise<string>): void {
-    this.connection.open(async () => this.id = await findId()).catch((e: unknown) => this.end({ reason: 'error', cause: failureOf(e).problem }));
+    this.connection.open(async () => {
+      if (this.options.emergencyPass) this.fallbackTimer = setTimeout(() => this.openStream(), emergencySetupMs);
+      return this.id = await findId();
+    }).catch((e: unknown) => this.handleRoomEnd({ reason: 'error', cause: failureOf(e).problem }));
   }
 
   setMuted(muted: boolean): void {
@@ -76,7 +96,7 @@ export class TelephoneCall {
     if (held === this.state.get().held) return;
     this.update({ held, outcome: { reason: '' } });
     this.applyAudio();
-    this.connection.sendCommand({ held });
+    this.transport.sendCommand({ held });
   }
 
   /** Makes way for another call. An unanswered outgoing one is canceled, because its callee would answer to a hold tone. */
@@ -87,19 +107,37 @@ export class TelephoneCall {
   }
 
   sendKeys(keys: string): void {
-    this.connection.sendCommand({ keys });
+    this.transport.sendCommand({ keys });
   }
 
   /** Hands the other party to a number, or to the other party of a consultation call. */
   transfer(target: string | TelephoneCall): void {
     this.update({ transferring: true, outcome: { reason: '' } });
-    this.connection.sendCommand(typeof target === 'string' ? { transferTo: target } : { joinKey: target.joinKey });
+    this.transport.sendCommand(typeof target === 'string' ? { transferTo: target } : { joinKey: target.joinKey });
   }
 
   end(outcome: Outcome = { reason: '' }): void {
-    this.connection.close();
+    this.cancelFallback();
+    this.transport.close();
     const isUnreached = this.options.isEmergency && !this.state.get().connectedAt && !['', 'transferred'].includes(outcome.reason);
     this.update({ phase: 'ended', outcome: isUnreached ? { ...outcome, cause: 'emergency' } : outcome });
+  }
+
+  private handleRoomEnd(outcome: Outcome): void {
+    if (this.fallbackTimer !== undefined && outcome.reason) this.openStream();
+    else if (this.hasRoom) this.applyRemoteEnd(outcome);
+  }
+
+  private openStream(): void {
+    this.cancelFallback();
+    this.transport = new EmergencyStream(this.hooks, this.options.emergencyPass ?? '', this.options.party.number ?? '');
+    this.connection.close();
+    this.applyAudio();
+  }
+
+  private cancelFallback(): void {
+    clearTimeout(this.fallbackTimer);
+    this.fallbackTimer = undefined;
   }
 
   /** A call that the user has not ended before the answer has failed, even without a reason. */
@@ -119,7 +157,7 @@ export class TelephoneCall {
 
   private applyAudio(): void {
     const { muted, held } = this.state.get();
-    this.connection.setAudio(!muted && !held, !held);
+    this.transport.setAudio(!muted && !held, !held);
   }
 
   private update(change: Partial<CallState>): void {

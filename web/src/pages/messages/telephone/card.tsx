@@ -33,7 +33,7 @@ export function CallCard({ line, call }: Props): VNode {
   const [isCollapsed, setCollapsed] = useState(false);
   const element = useInitialFocus<HTMLElement>();
   const isOver = phase === 'ended';
-  const isInterrupted = phase === 'connected' && (session.media !== 'connected' || session.people.some((p) => !p.connected));
+  const isInterrupted = phase === 'connected' && call.hasRoom && (session.media !== 'connected' || session.people.some((p) => !p.connected));
   const status = isOver ? describeOutcome(outcome) : d(transferring ? 'transferring' : held && connectedAt ? 'held' : isInterrupted ? 'phase.connecting' : `phase.${phase}`);
   return (
     <section class="telephone-call" data-phase={phase} data-held={held || undefined} aria-label={nameParty(party)} tabIndex={-1} ref={element}>
@@ -50,7 +50,7 @@ export function CallCard({ line, call }: Props): VNode {
       {!isOver && !isCollapsed && <CallControls line={line} call={call} />}
       {!isOver && session.own.microphone.problem && <p class="help warn" role="alert">{d('cause.microphone')}</p>}
       {!isOver && session.soundBlocked && <p class="help warn" role="alert">{d('soundBlocked')}</p>}
-      {!isOver && <ConsentDialog app={{ room: call.connection.room, leave: () => call.end() }} state={session} />}
+      {!isOver && call.hasRoom && <ConsentDialog app={{ room: call.connection.room, leave: () => call.end() }} state={session} />}
     </section>
   );
 }
@@ -87,12 +87,12 @@ function CallControls({ line, call }: Props): VNode {
         <button type="button" data-action="call-hold" aria-pressed={held} disabled={isIdle && !held} onClick={() => (held ? void line.resume(call) : call.setHeld(true))}>
           <CallIcon name="hold" />{d('hold')}
         </button>
-        {drawerButton('transfer', isIdle)}
+        {drawerButton('transfer', isIdle || !call.hasRoom)}
         <button type="button" data-action="hang-up" onClick={() => call.end()}><Icon name="leave" />{d('hangUp')}</button>
       </div>
       {drawer === 'keypad' && !held && <ToneKeypad call={call} />}
       {drawer === 'transfer' && <TransferForm line={line} call={call} onDone={() => setDrawer('')} />}
-      {consultsFor && (phase === 'ringing' || phase === 'connected') && <CompleteButton held={consultsFor} consultation={call} />}
+      {consultsFor && call.hasRoom && (phase === 'ringing' || phase === 'connected') && <CompleteButton held={consultsFor} consultation={call} />}
     </>
   );
 }

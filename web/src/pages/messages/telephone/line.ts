@@ -7,6 +7,7 @@ import { closeDialog } from '../../../ui/components/dialog';
 import { Signal } from '../../../ui/signal';
 import { d } from '../../../ui/text/dialpad';
 import { confirmLeaving } from '../../meeting/leave/confirmleaving';
+import { openRecords } from '../../offline/records';
 import type { Shell } from '../shell';
 import { TelephoneCall } from './call';
 import type { CallOptions } from './call';
@@ -19,10 +20,13 @@ export interface LineInfo {
   readonly number?: string;
   readonly emergency?: boolean;
   readonly emergencyPattern?: string;
+  readonly emergencyPass?: string;
 }
 
 /** How long a call stays on the screen after a normal end. A failure stays until it is dismissed. */
 const lingerMs = 2000;
+const passRenewalMs = 3_600_000;
+const recordName = 'line';
 
 const lines = new WeakMap<MessagingClient, Line>();
 
@@ -48,6 +52,9 @@ export class Line {
     lines.set(client, this);
     signal.addEventListener('abort', app.store.subscribe(({ screen }) => screen === 'meeting' && this.holdCalls()));
     signal.addEventListener('abort', () => this.calls.get().forEach((call) => call.end()));
+    const renewal = setInterval(() => void this.refreshInfo(), passRenewalMs);
+    signal.addEventListener('abort', () => clearInterval(renewal));
+    void this.restoreInfo().then(() => this.refreshInfo());
   }
 
   /** The call that rings in this tab. Further ones follow it. */
@@ -66,7 +73,11 @@ export class Line {
 
   async refreshInfo(): Promise<void> {
     if (!this.app.account.allows('telephone') || !this.app.account.allows('meetings')) return this.info.set({});
-    this.info.set(await this.client.services.transport.call<LineInfo>('GET', '/phone').catch(() => this.info.get()));
+    const info = await this.client.services.transport.call<LineInfo>('GET', '/phone').catch(() => undefined);
+    if (!info) return this.restoreInfo();
+    this.info.set(info);
+    // The line is also empty while its gateway restarts, which must not cost the pass.
+    if (info.extension) await openRecords(this.app.account).write(recordName, JSON.stringify(info)).catch(() => undefined);
   }
 
   async dial(text: string, consultsFor?: TelephoneCall): Promise<void> {
@@ -74,7 +85,7 @@ export class Line {
     if (!number || !await this.mayLeaveMeeting()) return;
     const request = { number, beside: consultsFor?.id };
     const isEmergency = new RegExp(this.info.get().emergencyPattern ?? '^(?:112|911)$').test(number);
-    this.addCall({ party: { number }, keys, consultsFor, isEmergency })
+    this.addCall({ party: { number }, keys, consultsFor, isEmergency, emergencyPass: isEmergency ? this.info.get().emergencyPass : undefined })
       .connect(async () => (await this.client.services.transport.call<CallRecord>('POST', '/phone/calls', request)).id);
   }
 
@@ -111,6 +122,12 @@ export class Line {
     this.calls.set(this.calls.get().filter((other) => other !== call));
   }
 
+  /** Keeps the dial pad, and so emergency calls, in a page that is loaded during an outage. */
+  private async restoreInfo(): Promise<void> {
+    const saved = await openRecords(this.app.account).read(recordName).then((text) => JSON.parse(text || '{}') as LineInfo).catch((): LineInfo => ({}));
+    if (saved.emergencyPass && !this.info.get().extension) this.info.set(saved);
+  }
+
   private async mayLeaveMeeting(): Promise<boolean> {
     return this.app.state.screen !== 'meeting' || confirmLeaving('switch', d('leavesMeeting'));
   }
@@ -134,7 +151,7 @@ export class Line {
       if (!call.isOver) return;
       clearInterval(activity);
       const { connectedAt } = call.state.get();
-      if (connectedAt) this.history.change(call.id, 'end', Math.max(1, Math.round((Date.now() - connectedAt) / 1000)), call.transferredNumber);
+      if (connectedAt && call.hasRoom) this.history.change(call.id, 'end', Math.max(1, Math.round((Date.now() - connectedAt) / 1000)), call.transferredNumber);
       if (call.hasFailed) void this.refreshInfo();
       else setTimeout(() => this.removeCall(call), lingerMs);
     });
