@@ -16,6 +16,7 @@ import (
 	"github.com/icholy/digest"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
+	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
@@ -31,8 +32,9 @@ type Station struct {
 	// InBand omits telephone-event.
 	InBand bool
 
-	t   testing.TB
-	out *net.UDPConn
+	t     testing.TB
+	out   *net.UDPConn
+	enter func(func()) // opens sockets in the station's network namespace
 
 	mu       sync.Mutex
 	calls    map[string]*StationCall
@@ -59,15 +61,24 @@ type StationCall struct {
 // NewStation listens on a loopback address until the test ends.
 func NewStation(t testing.TB, host string, tone int) *Station {
 	t.Helper()
+	return NewStationIn(t, new(lab.Machine), host, tone)
+}
+
+// NewStationIn is NewStation on the loopback interface of a network namespace.
+func NewStationIn(t testing.TB, ns lab.Namespace, host string, tone int) *Station {
+	t.Helper()
 	var reading sync.WaitGroup
 	t.Cleanup(reading.Wait)
 	listen := func() *net.UDPConn {
-		conn := must.Get(net.ListenUDP("udp4", &net.UDPAddr{IP: net.ParseIP(host)}))(t)
+		var conn *net.UDPConn
+		var err error
+		ns.Do(func() { conn, err = net.ListenUDP("udp4", &net.UDPAddr{IP: net.ParseIP(host)}) })
+		must.Succeed(t, err)
 		t.Cleanup(func() { conn.Close() })
 		return conn
 	}
 	in := listen()
-	s := &Station{Address: in.LocalAddr().String(), Tone: tone, t: t, out: listen(), calls: map[string]*StationCall{}, seen: map[string]bool{}}
+	s := &Station{Address: in.LocalAddr().String(), Tone: tone, t: t, enter: ns.Do, out: listen(), calls: map[string]*StationCall{}, seen: map[string]bool{}}
 	reading.Go(func() { s.receiveMessages(in) })
 	reading.Go(func() { s.receiveMessages(s.out) })
 	return s
@@ -246,7 +257,7 @@ func (c *StationCall) openLine() (sdp string) {
 	if c.Line == nil {
 		samples := make([]int16, 8000*120)
 		fillTone(samples, s.Tone, 8000, 0)
-		c.Line = NewLine(s.t)
+		s.enter(func() { c.Line = NewLine(s.t) })
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if s.Password != "" { // the gateway expects symmetric RTP of phones (RFC 4961)
