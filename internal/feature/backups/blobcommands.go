@@ -111,6 +111,10 @@ func (r *restorer) verifyBlobs(ctx context.Context, j *restoreJob) error {
 	if err != nil || len(blobs) == 0 {
 		return err
 	}
+	if len(sizes) == 0 && !r.cfg.FromDestination() { // one file may be kept apart from the rest of its set
+		fmt.Fprintf(r.out, "warning: only this file was verified; %d blobs of the files of messages are not in %s/ next to it\n", len(blobs), mirrorName)
+		return nil
+	}
 	var intact, withoutDigest int
 	for _, blob := range blobs {
 		switch _, err := m.readCopy(ctx, sizes, blob); {

@@ -223,6 +223,9 @@ func (c *Coordinator) finishSet(ctx context.Context, d *writer, parts partStatus
 	if !m.Began.After(line.From) && line.From.Before(time.Now()) {
 		return nil // a restored lease has brought back the status of the parent line
 	}
+	if err := d.require(ctx); errors.Is(err, destination.ErrNoMarker) {
+		return err // the files may be intact on a share that is not mounted, which has a fault of its own
+	}
 	if err == nil {
 		err = m.store(ctx, d.open, readCoreKey(c.node.Core.Dir), d.stateDir)
 	}

@@ -79,6 +79,19 @@ func TestVanishedLineIsNamed(t *testing.T) {
 	})
 }
 
+// The services go on while the appliance's part fails, but a restore takes the recordings that its database has.
+func TestRecordingsMatchTheDatabase(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHistory(t, 0)
+		m := h.machines[0]
+		must.Succeed(t, os.RemoveAll(m.locateRecording(1)), os.Remove(m.node.Core.Store.Database))
+		h.backUp(m, fault{kind: "lost database"})
+		if h.checkRestore(m) == nil {
+			t.Error("the restore lacks data")
+		}
+	})
+}
+
 func newHistory(t *testing.T, seed uint64) *history {
 	h := &history{
 		T: t, Rand: rand.New(rand.NewPCG(seed, 0)), key: must.Get(age.GenerateX25519Identity())(t),
@@ -262,11 +275,11 @@ func (h *history) checkRestore(of *machine) *machine {
 }
 
 func namesEachLoss(out string, got, want state, identity int) bool {
-	hasOlderList := strings.Contains(out, "is older than the set: recordings after") || strings.Contains(out, "list of recordings") ||
+	hasOtherList := strings.Contains(out, "than the set: recordings") || strings.Contains(out, "list of recordings") ||
 		strings.Contains(out, `no backup of "recordings"`)
 	return !slices.ContainsFunc(want.blobs, func(n int) bool {
 		return !slices.Contains(got.blobs, n) && !strings.Contains(out, formatBlobName(n)) ||
-			!slices.Contains(got.recordings, n) && !strings.Contains(out, formatRecordingName(n)) && !hasOlderList
+			!slices.Contains(got.recordings, n) && !strings.Contains(out, formatRecordingName(n)) && !hasOtherList
 	}) && (identity >= got.version || strings.Contains(out, `"identity" is older than the set`))
 }
 

@@ -220,7 +220,9 @@ func (r *restorer) selectManifests(names []string, limit time.Time) map[string]s
 		switch m, ok := parseManifestName(name); {
 		case !ok || m.Ended.After(limit):
 		case isWanted(m.Line) && m.Began.After(r.window.core), m.Line == selected && m.Began.Equal(r.window.core):
-			newest[m.Node] = max(newest[m.Node], name)
+			if newest[m.Node] = max(newest[m.Node], name); m.Began.Equal(r.window.core) {
+				r.finished = pickLater(r.finished, m.Ended)
+			}
 		case m.Line == selected && m.Began.Before(r.window.core):
 			earlier = pickLater(earlier, m.Ended)
 		}

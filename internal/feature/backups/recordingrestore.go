@@ -60,9 +60,36 @@ func (r *restorer) readRecordingList(ctx context.Context, target Target, c *cata
 	return inv, errors.Join(err, staged.Close())
 }
 
+// findRecordingList returns the list that matches the appliance's database. If the appliance's later backups
+// have failed, the last list before the KMS's part lacks the recordings that were deleted in between.
+func (r *restorer) findRecordingList(c *catalog) backup.Name {
+	w := r.window
+	if !w.core.IsZero() {
+		w.kms = pickLater(w.core, r.finished)
+	}
+	return w.selectPart(c.names)
+}
+
+// reportListTime reports a list of recordings that belongs to another set.
+func (r *restorer) reportListTime(target Target, c *catalog, list backup.Name) {
+	isOrdered := c.node == "" && slices.Contains(r.set.Parts, target.Name) // in a cluster, the KMS does not wait for every node
+	switch kms := r.findJob(kmsName); {
+	case list.Made.IsZero():
+	case list.Made.Before(r.window.core):
+		fmt.Fprintf(r.out, "warning: %s/%s is older than the set: recordings after %s have no files\n", c.dir, list, formatTime(list.Made))
+		if isOrdered {
+			r.defects++
+		}
+	case isOrdered && kms != nil && r.set.SigningKey != nil && list.Made.After(r.finished):
+		if previous, _ := kms.catalog.findBefore(list.Made); previous.Made.After(r.window.core) {
+			r.reportDefect("%s/%s is later than the set: recordings that were deleted before %s have no files", c.dir, list, formatTime(list.Made))
+		}
+	}
+}
+
 // selectRecordingList returns the list of the set, or else the last intact one before it.
 func (r *restorer) selectRecordingList(ctx context.Context, target Target, c *catalog) (inventory, backup.Name, error) {
-	for name, found := r.window.selectPart(c.names), true; found; name, found = c.findBefore(name.Made) {
+	for name, found := r.findRecordingList(c), true; found; name, found = c.findBefore(name.Made) {
 		inv, err := r.readRecordingList(ctx, target, c, name)
 		if err == nil || isInterruption(err) {
 			return inv, name, err
@@ -77,12 +104,7 @@ func (r *restorer) restoreArchives(ctx context.Context, target Target, c *catalo
 	if err != nil {
 		return err
 	}
-	if !list.Made.IsZero() && list.Made.Before(r.window.core) {
-		fmt.Fprintf(r.out, "warning: %s/%s is older than the set: recordings after %s have no files\n", c.dir, list, formatTime(list.Made))
-		if c.node == "" && slices.Contains(r.set.Parts, target.Name) { // in a cluster, the KMS does not wait for every node
-			r.defects++
-		}
-	}
+	r.reportListTime(target, c, list)
 	m := newRecordingMirror(target, c.place, "", nil)
 	if c.manual != "" {
 		m.place = place.Folder{In: r.cfg.From, Name: target.Name}

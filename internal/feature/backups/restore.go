@@ -60,6 +60,7 @@ type restorer struct {
 	jobs           []*restoreJob // staged, the appliance's first
 	trust          *trustList    // of the KMS's backup; nil: none
 	trustTime      time.Time     // of that backup
+	finished       time.Time     // of the set, according to its manifests; zero: it has none
 	defects        int
 	recordingLists int // backups of recordings that were found
 }

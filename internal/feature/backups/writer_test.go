@@ -48,7 +48,7 @@ func TestMarkerIdentifiesDestination(t *testing.T) {
 	removeMarker := func() { must.Succeed(t, os.Remove(root+"/own/core/"+string(must.Get(os.ReadFile(record))(t)))) }
 	for _, change := range []func(){
 		func() {},
-		func() { removeMarker(); must.Succeed(t, os.Remove(record)) },                              // as after an upgrade
+		func() { removeMarker(); must.Succeed(t, os.Remove(record)) },                               // as after an upgrade
 		func() { removeMarker(); must.Succeed(t, regular.Write(d.stateDir, to, regular.Status{})) }, // only the installation ID tells
 	} {
 		change()
