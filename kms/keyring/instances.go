@@ -82,6 +82,12 @@ func (f *follower) catchUp(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+	// pg_restore refills the tables one by one. An empty one is no new seal, and the audit log must not be
+	// replayed from its start.
+	if root.Version == 0 && f.root.Version != 0 || seq == 0 && f.seq != 0 {
+		f.ring.cache.Clear()
+		return nil
+	}
 	if epoch := store.GetEpoch(cfg.Store); epoch != f.epoch { // the database may have lost cached keys
 		f.epoch = epoch
 		f.ring.cache.Clear()

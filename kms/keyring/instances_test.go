@@ -2,11 +2,15 @@ package keyring_test
 
 import (
 	"errors"
+	"fmt"
 	"path/filepath"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
+	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -95,6 +99,26 @@ func TestInstancesShareKeysAndAuditChain(t *testing.T) {
 		t.Errorf("%d releases in the audit log, want 20 or more", n)
 	}
 	rigs[1].whole(t.Context())
+}
+
+func TestRefilledTablesDoNotSeal(t *testing.T) {
+	kms := newInstances(t)
+	r, conn := kms.start(&keyring.Instances{}), must.Get(pgx.Connect(t.Context(), kms.database))(t)
+	defer conn.Close(t.Context())
+	space := r.space(user("alice"), wire.NewResource{})
+	for _, table := range []string{"seal_root", "audit_head"} {
+		r.key(user("alice"), space.Current)
+		<-time.After(time.Second) // for the instance to see the full table
+		must.Get(conn.Exec(t.Context(), fmt.Sprintf("SET session_replication_role = replica; CREATE TABLE dump AS TABLE %s; DELETE FROM %[1]s", table)))(t)
+		must.Eventually(t, func() error {
+			if r.Cached(user("alice"), space.Current) {
+				return errors.New("the key is still cached")
+			}
+			return nil
+		})
+		must.Get(conn.Exec(t.Context(), fmt.Sprintf("INSERT INTO %s TABLE dump; DROP TABLE dump", table)))(t)
+	}
+	r.key(user("alice"), space.Current)
 }
 
 // Revocations on one instance reach the cache and the sessions of another.
