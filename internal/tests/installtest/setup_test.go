@@ -46,9 +46,9 @@ func TestSetupAtTerminal(t *testing.T) {
 		t.Errorf("a refused setup has changed\n%s\nto\n%s", before, after)
 	}
 
-	// A backup directory on a read-only disk fails late.
+	// A backup directory on a full disk fails late.
 	answers := strings.Join([]string{"", "", "relative", "/mnt/disk", "y", "n", "password", password, password, ""}, `\r`)
-	m.run("mkdir /mnt/disk; mount -t tmpfs -o ro,mode=755 disk /mnt/disk")
+	m.run("mkdir /mnt/disk; mount -t tmpfs -o size=4k,mode=755 disk /mnt/disk")
 	m.expectFailure(fmt.Sprintf("printf '%s' | script -qec '%s' /dev/null", answers, setup), "make the first backup")
 	m.expectDenied("sotto", "cat "+configFile+".unfinished")
 	m.expectFailure("sotto setup ann@other.test", "an unfinished setup has created "+domain)
