@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 
@@ -15,7 +17,7 @@ type kubeCommand struct {
 	Secrets       kubeSecrets       `cmd:"" help:"Create the keys, certificates and tokens of the chart's three Secrets, as files."`
 	Databases     kubeDatabases     `cmd:"" help:"Create the PostgreSQL roles and databases, and add their URLs to those files."`
 	AwaitJoin     kubeAwaitJoin     `cmd:"" help:"Create or join a cluster with a join key, or wait for an operator to do so. An init container runs this."`
-	SetZone       kubeSetZone       `cmd:"" help:"Copy a configuration file and add the pod's zone. An init container runs this."`
+	SetZone       kubeSetZone       `cmd:"" help:"Copy a configuration file and add the pod's zone and public address. An init container runs this."`
 	VerifierToken kubeVerifierToken `cmd:"" help:"Derive the identity service's verifier token. An init container runs this."`
 	Probe         kubeProbe         `cmd:"" help:"Fail unless a service is ready. The kubelet runs this."`
 	CopySecret    kubeCopySecret    `cmd:"" help:"Copy a mounted secret to a file that only this user can read. An init container runs this."`
@@ -73,17 +75,27 @@ type kubeSetZone struct {
 	Zone        string `env:"POD_ZONE" help:"Zone of the pod." placeholder:"ZONE"`
 	Node        string `env:"NODE_NAME" help:"Name of the pod's Kubernetes node." placeholder:"NAME"`
 	Credentials string `help:"Directory with a service account's token and ca.crt. Without --zone, the API server is asked for the node's zone." placeholder:"DIR"`
+	ExternalIP  bool   `name:"external-ip" help:"Also set media.public_addresses to the node's ExternalIP. Needs --credentials."`
 }
 
 // Run writes the file.
 func (c kubeSetZone) Run(env environment) (err error) {
-	if c.Zone == "" && c.Credentials != "" {
+	if c.ExternalIP && c.Credentials == "" {
+		return errors.New("--external-ip needs --credentials")
+	}
+	var node kube.Node
+	if c.ExternalIP || c.Zone == "" && c.Credentials != "" {
 		address := net.JoinHostPort(env.Getenv("KUBERNETES_SERVICE_HOST"), env.Getenv("KUBERNETES_SERVICE_PORT"))
-		if c.Zone, err = kube.FetchZone(address, c.Credentials, c.Node); err != nil {
+		if node, err = kube.FetchNode(address, c.Credentials, c.Node); err != nil {
 			return err
 		}
 	}
-	return kube.WriteConfig(c.From, c.To, c.Zone)
+	if !c.ExternalIP {
+		node.ExternalIPs = nil
+	} else if len(node.ExternalIPs) == 0 {
+		return fmt.Errorf("the Kubernetes node %s has no ExternalIP: select nodes with public addresses, or set the chart's publicAddress to a STUN server", c.Node)
+	}
+	return kube.WriteConfig(c.From, c.To, cmp.Or(c.Zone, node.Zone), node.ExternalIPs...)
 }
 
 type kubeVerifierToken struct {

@@ -13,6 +13,7 @@ import (
 type ServerNetwork struct {
 	HTTPListen     string   `toml:"http_listen" doc:"Listen address for plain HTTP, which redirects to HTTPS and answers ACME challenges. Empty means port 80 on the host of listen while ACME is in use, and no listener otherwise. \"off\" disables it."`
 	TrustedProxies []string `toml:"trusted_proxies" doc:"Addresses or networks of reverse proxies, such as \"127.0.0.1\" or \"10.0.0.0/24\". For their requests, logs and rate limits use the client address in X-Forwarded-For. The header is ignored from other sources."`
+	TCPProxies     []string `toml:"tcp_proxies" doc:"Addresses or networks of load balancers that pass TLS through. Their connections to listen must begin with a PROXY protocol header (version 1 or 2), whose client address logs and rate limits use."`
 	AdminAllow     []string `toml:"admin_allow" doc:"Addresses or networks that may connect to admin_listen, in addition to this host. Empty allows all."`
 
 	AdminURL      string `toml:"admin_url" doc:"Origin at which browsers open the console, such as \"https://admin.example.org:8444\". Passkeys and single sign-on need a host name, and the admin API accepts account tokens only for this origin. Empty accepts any name of admin_listen."`
@@ -48,7 +49,7 @@ const (
 )
 
 func defaultServerNetwork() ServerNetwork {
-	return ServerNetwork{TrustedProxies: []string{}, AdminAllow: []string{}}
+	return ServerNetwork{TrustedProxies: []string{}, TCPProxies: []string{}, AdminAllow: []string{}}
 }
 
 func defaultACME() ACME {
@@ -57,6 +58,9 @@ func defaultACME() ACME {
 
 // TrustedProxyNetworks returns the parsed server.trusted_proxies.
 func (s ServerNetwork) TrustedProxyNetworks() []netip.Prefix { return parseNetworks(s.TrustedProxies) }
+
+// TCPProxyNetworks returns the parsed server.tcp_proxies.
+func (s ServerNetwork) TCPProxyNetworks() []netip.Prefix { return parseNetworks(s.TCPProxies) }
 
 // AdminNetworks returns the parsed server.admin_allow.
 func (s ServerNetwork) AdminNetworks() []netip.Prefix { return parseNetworks(s.AdminAllow) }
@@ -121,11 +125,11 @@ func (s ServerNetwork) validateNetwork(wrong func(key, format string, args ...an
 			wrong("server.http_listen", "%q: %v", s.HTTPListen, err)
 		}
 	}
-	for key, texts := range map[string][]string{"server.trusted_proxies": s.TrustedProxies, "server.admin_allow": s.AdminAllow} {
+	for key, texts := range map[string][]string{"server.trusted_proxies": s.TrustedProxies, "server.tcp_proxies": s.TCPProxies, "server.admin_allow": s.AdminAllow} {
 		for _, text := range texts {
 			if p, ok := parseNetwork(text); !ok {
 				wrong(key, "%q: want an address such as 10.0.0.5 or a network such as 10.0.0.0/24", text)
-			} else if p.Bits() == 0 && key == "server.trusted_proxies" {
+			} else if p.Bits() == 0 && key != "server.admin_allow" {
 				wrong(key, "%q: every client could choose its own address; list only the proxies", text)
 			}
 		}

@@ -51,6 +51,13 @@ func (c Config) validate() []Problem {
 		wrong("media.bind_address", "%q: %v", c.Media.BindAddress, err)
 	}
 	for _, a := range c.Media.PublicAddresses {
+		if server, isSTUN := hostaddr.ParseSTUNEntry(a); isSTUN {
+			host, _ := hostaddr.SplitEntry(server)
+			if addr, _ := netip.ParseAddr(host); !addr.Is4() && !isHostName(host) {
+				wrong("media.public_addresses", "%q: want stun:HOST or stun:HOST:PORT, with a host name or an IPv4 address", a)
+			}
+			continue
+		}
 		host, _ := hostaddr.SplitEntry(a)
 		addr, err := netip.ParseAddr(host)
 		switch {

@@ -72,7 +72,7 @@ func (r *release) writeDeb(t target, generated map[string][]byte) error {
 	for _, name := range []string{"alerts.yml", "dashboard.json"} {
 		add(filepath.Join(r.root, "deploy/monitoring", name), "/usr/share/sotto/monitoring/"+name, files.TypeFile, 0o644)
 	}
-	for _, name := range []string{"haproxy.cfg", "keepalived.conf"} {
+	for _, name := range []string{"haproxy.cfg", "haproxy-tcp.cfg", "keepalived.conf"} {
 		add(source("haproxy/"+name), "/usr/share/sotto/haproxy/"+name, files.TypeFile, 0o644)
 	}
 	add(filepath.Join(r.root, "LICENSE"), "/usr/share/doc/sotto/copyright", files.TypeFile, 0o644)

@@ -249,6 +249,20 @@ groups:
         annotations:
           summary: "Another copy of this installation backs up to the same destination."
           description: "Stop the copy that your users do not work on."
+      - alert: SottoClockWrong
+        expr: sotto_fault{fault="clock_wrong"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The node's clock differs from the database's."
+          description: "Synchronize all nodes and the database server with NTP."
+      - alert: SottoMediaAddressWrong
+        expr: sotto_fault{fault="media_address_wrong"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The node does not offer a public address of its own for media."
+          description: "/readyz and sotto doctor name the remedy."
       - alert: SottoMailFailing
         expr: sotto_fault{fault="mail_failing"} == 1
         for: 15m

@@ -614,6 +614,40 @@ tests:
     alert_rule_test:
       - alertname: SottoBackupLinesOverlap
         eval_time: 30m
+  - name: SottoClockWrong
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="clock_wrong"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoClockWrong
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, fault: "clock_wrong"}
+            exp_annotations: {summary: "The node's clock differs from the database's.", description: "Synchronize all nodes and the database server with NTP."}
+  - name: SottoClockWrong is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="clock_wrong"}', values: '0x28 1 1 0x10'}
+    alert_rule_test:
+      - alertname: SottoClockWrong
+        eval_time: 30m
+  - name: SottoMediaAddressWrong
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="media_address_wrong"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoMediaAddressWrong
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, fault: "media_address_wrong"}
+            exp_annotations: {summary: "The node does not offer a public address of its own for media.", description: "/readyz and sotto doctor name the remedy."}
+  - name: SottoMediaAddressWrong is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="media_address_wrong"}', values: '0x28 1 1 0x10'}
+    alert_rule_test:
+      - alertname: SottoMediaAddressWrong
+        eval_time: 30m
   - name: SottoMailFailing
     interval: 1m
     input_series:

@@ -14,6 +14,12 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
+// IsPooled reports whether the connections lead to a pooler. Call it after a transaction has succeeded.
+func IsPooled(m *Monitor) bool {
+	e, ok := m.store.engine.(*postgresEngine)
+	return ok && e.connector.pooled
+}
+
 // inspectServer reads the operator's timeouts into cfg. It reports whether the database is behind a
 // pooler, and if so stops cfg from naming prepared statements.
 func inspectServer(ctx context.Context, cfg *pgconfig.Config) (bool, error) {

@@ -149,7 +149,7 @@ func openHTTPSPort(h *Host, in *daemon.Ingress, cluster *member.Member) (p HTTPS
 	if cluster != nil {
 		cluster.Tickets.Configure(secure)
 	}
-	p.Mux = tcpmux.New(httpserver.RefusePlainHTTP(in.Limiter.Wrap(l)), tcpmux.Config{TLS: secure, TURN: h.Settings.TURN.Enabled && h.Settings.TURN.SharedPorts, ICE: h.Settings.Media.TCP})
+	p.Mux = tcpmux.New(httpserver.RefusePlainHTTP(in.WrapPublicListener(h.Settings.Server, l)), tcpmux.Config{TLS: secure, TURN: h.Settings.TURN.Enabled && h.Settings.TURN.SharedPorts, ICE: h.Settings.Media.TCP})
 	h.Closers.Add(p.Mux.Close)
 	obs.Expose(h.Metrics, "sotto_port", func() (tcpmux.Stats, error) { return p.Mux.Stats(), nil })
 	p.URL, p.publicPort = cmp.Or(h.Settings.Server.URL, "https://"+localHostPort(p.Mux.Addr())), p.getAddress().Port()

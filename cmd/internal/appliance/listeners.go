@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
@@ -93,8 +94,9 @@ func (a *Appliance) openOperations(api API) (*operations.Operations, error) {
 	a.Add(updater.Parts)
 	api.Sources.Updates = updater
 	if c := a.Cluster; c != nil {
+		a.Health.AddCheck(health.Interval, c.Redundancy.ListFaults)
 		c.Redundancy.AddCheck(nodes.CheckMeetings)
-		c.Redundancy.AddCheck(redundancy.NewDatabaseCheck(a.Database, c.Links.Self()))
+		c.Redundancy.AddCheck(redundancy.NewDatabaseCheck(a.Database, a.Settings, c.Links.Self(), c.Members.List))
 		c.Redundancy.AddCheck(redundancy.NewSettingsCheck(a.Settings))
 		c.Redundancy.AddCheck(redundancy.NewBackupCheck(a.Settings.Backup.To, c.Links.Self()))
 	}

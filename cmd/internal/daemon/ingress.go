@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"sync/atomic"
 
 	"go.opentelemetry.io/otel/trace"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/autocert"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
+	"github.com/sotto-edge/sotto/internal/net/proxyproto"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 )
@@ -25,12 +27,15 @@ type Ingress struct {
 	allow    *httpserver.AllowList
 	Tracer   trace.Tracer // nil: tracing is off
 
+	proxyRefused atomic.Uint64
+
 	ACMEName string            // empty: ACME is off
 	ACME     *autocert.Manager // nil: ACME is off
 }
 
 type ingressStats struct {
 	Unattributed uint64 `metric:"unattributed_requests_total" help:"Requests from server.trusted_proxies without a valid client address in X-Forwarded-For."`
+	ProxyRefused uint64 `metric:"proxy_refused_total" help:"Connections from server.tcp_proxies that had no valid PROXY protocol header."`
 	AdminRefused uint64 `metric:"admin_refused_total" help:"Connections and forwarded requests to the admin listener from outside server.admin_allow."`
 }
 
@@ -44,7 +49,7 @@ func NewIngress(cfg config.Server, log *slog.Logger, metrics *obs.Metrics) *Ingr
 	in.Limiter.Exempt = in.proxies.Trusted
 	httpserver.Expose(metrics, in.Limiter, in.Timeouts)
 	obs.Expose(metrics, "sotto_http", func() (ingressStats, error) {
-		return ingressStats{Unattributed: in.proxies.Unattributed(), AdminRefused: in.allow.Refused()}, nil
+		return ingressStats{Unattributed: in.proxies.Unattributed(), ProxyRefused: in.proxyRefused.Load(), AdminRefused: in.allow.Refused()}, nil
 	})
 	return in
 }
@@ -52,6 +57,16 @@ func NewIngress(cfg config.Server, log *slog.Logger, metrics *obs.Metrics) *Ingr
 // NewAdminServer serves the admin interface to the addresses of server.admin_allow.
 func (in *Ingress) NewAdminServer(l net.Listener, cert *tlscert.Source, h http.Handler) *httpserver.Server {
 	return httpserver.OnListener(in.Limiter.Wrap(in.allow.Wrap(l)), cert, in.proxies.Handler(in.allow.Handler(tracing.Handler(in.Tracer, tracing.AcceptParent, h))), in.Timeouts, in.log)
+}
+
+// WrapPublicListener reads the PROXY protocol headers of server.tcp_proxies, and limits the
+// connections of each client.
+func (in *Ingress) WrapPublicListener(cfg config.Server, l net.Listener) net.Listener {
+	return in.Limiter.Wrap(proxyproto.NewListener(l, cfg.TCPProxyNetworks(), func(proxy net.Addr, err error) {
+		if in.proxyRefused.Add(1) == 1 {
+			in.log.Warn("refused a connection from server.tcp_proxies; further ones are only counted", "proxy", proxy, "err", err)
+		}
+	}))
 }
 
 // NewPublicHandler adds trusted proxies, tracing and HSTS to the handler of the HTTPS port.

@@ -19,6 +19,11 @@ service:
   port: 443
   annotations: {}
 
+# How the pods that carry media find their machine's public address behind a NAT, as in most clouds:
+# ExternalIP (from the API server, with a ClusterRole), or stun:HOST. Empty: only interface addresses.
+publicAddress: ""
+
+priorityClassName: ""   # of all pods; a component's own priorityClassName takes precedence
 logFormat: json
 storageClass: ""
 

@@ -24,6 +24,8 @@ const (
 	ServiceFailing       Kind = "service_failing"
 	DLPWithoutProvider   Kind = "dlp_without_provider"
 	KMSDomainWrong       Kind = "kms_domain_wrong"
+	ClockWrong           Kind = "clock_wrong"
+	MediaAddressWrong    Kind = "media_address_wrong"
 	MailFailing          Kind = "mail_failing"
 	SettingsNotApplied   Kind = "settings_not_applied"
 )
@@ -49,6 +51,7 @@ var (
 		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied, ServiceFailing,
 		BackupLinesOverlap,
 		LocalCopyUnusable,
+		ClockWrong, MediaAddressWrong,
 	}
 	adviceKinds = []Kind{
 		BackupNotConfigured, BackupFailed, CertificateWarning, DomainsDiffer, PortCollision, SealKeyBesideData,

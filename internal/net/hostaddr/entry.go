@@ -16,11 +16,14 @@ func SplitEntry(entry string) (host string, port uint16) {
 	return host, uint16(n)
 }
 
-// ListHosts returns the entries of media.public_addresses without their ports.
+// ListHosts returns the entries of media.public_addresses without their ports, and omits STUN servers.
 func ListHosts(entries []string) []string {
-	hosts := make([]string, len(entries))
-	for i, entry := range entries {
-		hosts[i], _ = SplitEntry(entry)
+	hosts := make([]string, 0, len(entries))
+	for _, entry := range entries {
+		if _, isSTUN := ParseSTUNEntry(entry); !isSTUN {
+			host, _ := SplitEntry(entry)
+			hosts = append(hosts, host)
+		}
 	}
 	return hosts
 }

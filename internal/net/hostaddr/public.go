@@ -16,8 +16,8 @@ const (
 	lookupTimeout  = 5 * time.Second
 )
 
-// Public tracks the addresses that media.public_addresses stands for. It looks host names up
-// repeatedly, and keeps a name's addresses while its lookup fails.
+// Public tracks the addresses that media.public_addresses stands for. It looks host names up and asks
+// STUN servers repeatedly, and keeps an entry's addresses while its lookup fails.
 type Public struct {
 	hosts   []*publicHost
 	log     *slog.Logger
@@ -31,6 +31,7 @@ type publicHost struct {
 	port    uint16 // of media at this host; 0: the local one
 	addrs   []netip.Addr
 	failing bool
+	isSTUN  bool // name is the host and port of a STUN server
 }
 
 // TrackPublic returns after the first lookup of each name. A failure is logged, because DNS may
@@ -46,6 +47,9 @@ func TrackPublic(entries []string, log *slog.Logger) *Public {
 			continue
 		}
 		host := &publicHost{name: name, port: port}
+		if server, ok := ParseSTUNEntry(entry); ok {
+			host = &publicHost{name: server, isSTUN: true}
+		}
 		p.hosts = append(p.hosts, host)
 		first.Add(1)
 		p.running.Go(func() {
@@ -66,10 +70,14 @@ func TrackPublic(entries []string, log *slog.Logger) *Public {
 }
 
 func (p *Public) lookUp(ctx context.Context, host *publicHost) {
-	addrs, err := lookUpPublicHost(ctx, host.name)
+	find, failure := LookUpHost, "cannot resolve a host name in media.public_addresses; retrying"
+	if host.isSTUN {
+		find, failure = querySTUN, "no address from a STUN server in media.public_addresses; retrying"
+	}
+	addrs, err := find(ctx, host.name)
 	if err != nil {
 		if !host.failing && ctx.Err() == nil {
-			p.log.Warn("cannot resolve a host name in media.public_addresses; retrying", "name", host.name, "err", err)
+			p.log.Warn(failure, "name", host.name, "err", err)
 		}
 		host.failing = true
 		return
@@ -82,9 +90,9 @@ func (p *Public) lookUp(ctx context.Context, host *publicHost) {
 	host.addrs, host.failing = addrs, false
 }
 
-// lookUpPublicHost returns the addresses of a name in a stable order. It omits loopback addresses,
+// LookUpHost returns the addresses of a name in a stable order. It omits loopback addresses,
 // to which /etc/hosts often maps the machine's own name.
-func lookUpPublicHost(ctx context.Context, name string) ([]netip.Addr, error) {
+func LookUpHost(ctx context.Context, name string) ([]netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", name)
@@ -120,7 +128,9 @@ func (p *Public) ListForMedia() (out []netip.AddrPort) {
 	defer p.mu.Unlock()
 	for _, host := range p.hosts {
 		for _, a := range host.addrs {
-			out = append(out, netip.AddrPortFrom(a, host.port))
+			if at := netip.AddrPortFrom(a, host.port); !slices.Contains(out, at) {
+				out = append(out, at)
+			}
 		}
 	}
 	return out

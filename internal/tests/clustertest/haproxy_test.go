@@ -99,13 +99,10 @@ func postWrongCode(t *testing.T, cluster *lab.Lab, from *lab.Machine, forwardedF
 	return resp.StatusCode
 }
 
-// AV8: clients resume through the remaining nodes.
-func TestHAProxyAvoidsFailedNodes(t *testing.T) {
-	suite.Require(t, suite.Cluster)
-	cluster, active, _ := startBalancedCluster(t)
-	nodes := cluster.Nodes[:3]
-
-	// The limit on wrong codes applies to the client's address, not to its header or to the balancer.
+// checkClientLimits checks that the limit on wrong codes applies to the client's address, not to its
+// header or to the balancer.
+func checkClientLimits(t *testing.T, cluster *lab.Lab) {
+	nodes := cluster.Nodes
 	for i := 0; postWrongCode(t, cluster, &nodes[0].Machine, fmt.Sprintf("192.0.2.%d", i)) != http.StatusTooManyRequests; i++ {
 		if i == 50 {
 			t.Fatal("wrong meeting codes are not limited")
@@ -114,6 +111,14 @@ func TestHAProxyAvoidsFailedNodes(t *testing.T) {
 	if got := postWrongCode(t, cluster, &nodes[1].Machine, nodes[0].Addr.String()); got != http.StatusNotFound {
 		t.Errorf("another client: status %d, want 404", got)
 	}
+}
+
+// AV8: clients resume through the remaining nodes.
+func TestHAProxyAvoidsFailedNodes(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	cluster, active, _ := startBalancedCluster(t)
+	nodes := cluster.Nodes[:3]
+	checkClientLimits(t, cluster)
 
 	m := startMeeting(t, cluster, 2, withoutVideo)
 	owner := m.waitUntilProtected()

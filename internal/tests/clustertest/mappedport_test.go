@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os/exec"
-	"strings"
 	"testing"
 	"time"
 
@@ -31,20 +29,10 @@ func TestMediaThroughMappedPorts(t *testing.T) {
 		cfg.Node[i] = lab.NodeConfig{TOML: fmt.Sprintf("media.public_addresses = ['%s:%d']\nturn = {enabled = true, secrets = [%q]}", public, firstPort+i, turntest.Secret)}
 	}
 	cluster := startCluster(t, cfg)
-	change := func(command, add, remove string) {
-		run := func(verb string) {
-			args := strings.Fields(strings.Replace(command, "VERB", verb, 1))
-			if output, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
-				t.Fatalf("%s: %v: %s", args, err, output)
-			}
-		}
-		run(add)
-		t.Cleanup(func() { run(remove) })
-	}
-	change(fmt.Sprintf("ip route VERB %s via %s", public, cluster.Nodes[0].Addr), "add", "del")
+	changeNetwork(t, fmt.Sprintf("ip route VERB %s via %s", public, cluster.Nodes[0].Addr), "add", "del")
 	for i, n := range cluster.Nodes {
-		change(fmt.Sprintf("iptables -t raw VERB OUTPUT -p udp -d %s --dport %d -j DROP", n.Addr, n.Ports.HTTPS), "-A", "-D")
-		change(fmt.Sprintf("iptables -t nat VERB OUTPUT -p udp -d %s --dport %d -j DNAT --to %s:%d", public, firstPort+i, n.Addr, n.Ports.HTTPS), "-A", "-D")
+		changeNetwork(t, fmt.Sprintf("iptables -t raw VERB OUTPUT -p udp -d %s --dport %d -j DROP", n.Addr, n.Ports.HTTPS), "-A", "-D")
+		changeNetwork(t, fmt.Sprintf("iptables -t nat VERB OUTPUT -p udp -d %s --dport %d -j DNAT --to %s:%d", public, firstPort+i, n.Addr, n.Ports.HTTPS), "-A", "-D")
 	}
 	m := startMeeting(t, cluster, 2)
 	owner := m.waitUntilProtected()

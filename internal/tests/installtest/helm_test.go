@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
 const (
@@ -60,6 +61,31 @@ func TestChartConfiguration(t *testing.T) {
 	}
 	if out, err := tryRun(exec.Command(helm, "template", "sotto", chart)); err == nil || !strings.Contains(out, ": set ") {
 		t.Errorf("without the required values: %v", out)
+	}
+}
+
+func TestChartValuesForClouds(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	suite.RequireTool(t, "helm")
+	const values = `
+priorityClassName: high
+sip: {enabled: true}
+captions: {enabled: true}
+streaming: {enabled: true, image: ffmpeg, config: {streaming: {ingest_listen: ":1935"}}}`
+	for _, source := range []string{"", "ExternalIP", "stun:stun.sotto.test"} {
+		objects := renderChart(t, hostName, "publicAddress: "+source+values)
+		for component, hasMedia := range map[string]bool{"core": true, "sip": true, "streaming": true, "captions": false, "kms": false} {
+			pod, config := objects["StatefulSet/sotto-"+component].Spec.Template.Spec, objects["ConfigMap/sotto-"+component].Data["sotto.toml"]
+			asksAPI := strings.Contains(fmt.Sprint(pod.InitContainers), "--external-ip") && objects["ServiceAccount/"+pod.ServiceAccountName].Kind != "" &&
+				strings.Contains(fmt.Sprint(pod.Containers[0].VolumeMounts), "pod-config /etc/sotto")
+			asksSTUN := strings.Contains(config, `public_addresses = ["stun:`)
+			if asksAPI != (hasMedia && source == "ExternalIP") || asksSTUN != (hasMedia && strings.HasPrefix(source, "stun:")) || pod.PriorityClassName != "high" {
+				t.Errorf("%s with publicAddress %q: %+v\n%s", component, source, pod, config)
+			}
+			if probe := pod.Containers[0].ReadinessProbe; component == "core" && probe.PeriodSeconds*probe.SuccessThreshold < 15 {
+				t.Errorf("a rolling update leaves no time to choose standbys: %+v", probe)
+			}
+		}
 	}
 }
 

@@ -36,6 +36,8 @@ type object struct {
 }
 
 type podSpec struct {
+	PriorityClassName, ServiceAccountName string
+
 	SecurityContext            struct{ RunAsUser, FSGroup uint32 }
 	InitContainers, Containers []container
 	Volumes                    []struct {
@@ -64,6 +66,8 @@ type container struct {
 }
 
 type action struct {
+	PeriodSeconds, SuccessThreshold int
+
 	Exec    struct{ Command []string }
 	HTTPGet struct{ Host, Path string }
 }

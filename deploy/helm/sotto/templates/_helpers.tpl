@@ -57,6 +57,9 @@ securityContext:
 automountServiceAccountToken: false
 # Variables such as SOTTO_KMS_PORT would be read as configuration.
 enableServiceLinks: false
+{{- with $values.priorityClassName | default $root.Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
 imagePullSecrets: {{ toJson $root.Values.image.pullSecrets }}
 nodeSelector: {{ $values.nodeSelector | default dict | toJson }}
 tolerations: {{ $values.tolerations | default list | toJson }}
@@ -108,6 +111,42 @@ readinessProbe:
   periodSeconds: 10
   timeoutSeconds: 10
   failureThreshold: 2
+{{- end }}
+
+{{- define "sotto.usesExternalIP" }}{{ if eq (toString .Values.publicAddress) "ExternalIP" }}true{{ end }}{{ end }}
+
+{{- define "sotto.readsNode" }}{{ if or .Values.core.zoneLookup (include "sotto.usesExternalIP" .) }}true{{ end }}{{ end }}
+
+{{- define "sotto.stunServer" -}}
+{{- $value := .Values.publicAddress | default "" | toString }}
+{{- if hasPrefix "stun:" $value }}{{ $value }}
+{{- else if not (has $value (list "" "ExternalIP")) }}{{ fail "set publicAddress to ExternalIP or stun:HOST" }}
+{{- end }}
+{{- end }}
+
+{{/* The init container that adds the machine's zone and public address to the configuration file. */}}
+{{- define "sotto.zoneContainer" -}}
+{{- $readsNode := include "sotto.readsNode" (first .) -}}
+- name: zone
+  args: [kube, set-zone, /run/config/sotto.toml, /etc/sotto/sotto.toml{{ if $readsNode }}, --credentials=/run/api{{ end }}{{ if include "sotto.usesExternalIP" (first .) }}, --external-ip{{ end }}]
+  {{- include "sotto.container" . | nindent 2 }}
+  env:
+    - {name: POD_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+    - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+  volumeMounts:
+    - {name: config, mountPath: /run/config, readOnly: true}
+    - {name: pod-config, mountPath: /etc/sotto}
+    {{- if $readsNode }}
+    - {name: api, mountPath: /run/api, readOnly: true}
+    {{- end }}
+{{- end }}
+
+{{- define "sotto.apiVolume" -}}
+- name: api
+  projected:
+    sources:
+      - serviceAccountToken: {path: token, expirationSeconds: 600}
+      - configMap: {name: kube-root-ca.crt}
 {{- end }}
 
 {{- define "sotto.caVolume" -}}
@@ -166,6 +205,7 @@ spec:
   "media" (dict "port" $core.port)
   "cluster" (dict "listen" (printf ":%d" (int $core.clusterPort)))
   "log" (dict "format" .Values.logFormat) }}
+{{- with include "sotto.stunServer" . }}{{ $_ := set $config.media "public_addresses" (list .) }}{{ end }}
 {{- if .Values.tls.secretName }}
 {{- $_ := set $config "tls" (dict "cert_file" "/run/tls/tls.crt" "key_file" "/run/tls/tls.key") }}
 {{- else }}

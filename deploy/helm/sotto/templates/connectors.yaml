@@ -1,3 +1,4 @@
+{{- define "sotto.usesHostNetwork" }}{{ if or (eq (last .) "sip") (dig "config" "streaming" "ingest_listen" "" (get (first .).Values (last .))) }}true{{ end }}{{ end }}
 {{/* The configuration file of the SIP gateway, or of the streaming or captions connector. */}}
 {{- define "sotto.connectorConfig" -}}
 {{- $root := first . }}
@@ -6,6 +7,7 @@
 {{- if $root.Values.tls.privateCA }}{{ $_ := set $own "server_ca_file" "/run/ca/ca.crt" }}{{ end }}
 {{- if eq (last .) "sip" }}{{ $_ := merge $own (dict "database_file" "/run/secret/database" "secret_key_file" "/run/secret/secret-key") }}{{ end }}
 {{- if $root.Values.accounts }}{{ $_ := set $config "kms" (dict "domain" (include "sotto.domain" $root) "roots_file" "/run/roots/kms.crt") }}{{ end }}
+{{- with and (include "sotto.usesHostNetwork" .) (include "sotto.stunServer" $root) }}{{ $_ := set $config "media" (dict "public_addresses" (list .)) }}{{ end }}
 {{- include "sotto.tables" (mergeOverwrite $config (deepCopy ((get $root.Values (last .)).config | default dict))) }}
 {{- end }}
 {{- range $service, $socket := dict "sip" "ops.sock" "content" "ops.sock" "inbound" "ops.sock" "recorder" "recorder.sock" "streaming" "streaming.sock" "captions" "captions.sock" }}
@@ -29,7 +31,8 @@ data:
 {{- fail (printf "%s.enabled needs accounts" $service) }}
 {{- end }}
 {{- if and (eq $service "streaming") (not $values.image) }}{{ fail "set streaming.image to an image that also has ffmpeg" }}{{ end }}
-{{- $hostNetwork := or (eq $service "sip") (dig "config" "streaming" "ingest_listen" "" $values) }}
+{{- $hostNetwork := include "sotto.usesHostNetwork" $component }}
+{{- $readsNode := and $hostNetwork (include "sotto.usesExternalIP" $) }}
 ---
 apiVersion: v1
 kind: Service
@@ -92,6 +95,11 @@ spec:
               labelSelector:
                 matchLabels: {{- include "sotto.selector" $component | nindent 18 }}
       {{- end }}
+      {{- if $readsNode }}
+      serviceAccountName: {{ $.Release.Name }}-core
+      initContainers:
+        {{- include "sotto.zoneContainer" $component | nindent 8 }}
+      {{- end }}
       containers:
         - name: sotto
           args:
@@ -138,7 +146,7 @@ spec:
             - {name: tls, mountPath: /run/tls, readOnly: true}
             {{- end }}
             {{- if $config }}
-            - {name: config, mountPath: /etc/sotto, readOnly: true}
+            - {name: {{ if $readsNode }}pod-{{ end }}config, mountPath: /etc/sotto, readOnly: true}
             {{- end }}
             {{- if $.Values.accounts }}
             - {name: roots, mountPath: /run/roots, readOnly: true}
@@ -161,6 +169,10 @@ spec:
           secret:
             secretName: {{ $.Release.Name }}-core
             items: [{key: kms.crt, path: kms.crt}, {key: identity.crt, path: identity.crt}]
+        {{- end }}
+        {{- if $readsNode }}
+        - {name: pod-config, emptyDir: {}}
+        {{- include "sotto.apiVolume" $ | nindent 8 }}
         {{- end }}
         {{- include "sotto.caVolume" $ | nindent 8 }}
   volumeClaimTemplates: {{- include "sotto.claim" $component | nindent 4 }}

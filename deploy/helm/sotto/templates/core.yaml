@@ -77,8 +77,6 @@ spec:
   serviceName: {{ $name }}
   # A node is ready only while it reaches most of the others.
   podManagementPolicy: Parallel
-  # Lets every meeting get a standby again before the next pod is replaced.
-  minReadySeconds: 15
   selector:
     matchLabels: {{- include "sotto.selector" $core | nindent 6 }}
   template:
@@ -91,22 +89,11 @@ spec:
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       terminationGracePeriodSeconds: {{ add .Values.core.drainSeconds 20 }}
-      {{- if .Values.core.zoneLookup }}
+      {{- if include "sotto.readsNode" . }}
       serviceAccountName: {{ $name }}
       {{- end }}
       initContainers:
-        - name: zone
-          args: [kube, set-zone, /run/config/sotto.toml, /etc/sotto/sotto.toml{{ if .Values.core.zoneLookup }}, --credentials=/run/api{{ end }}]
-          {{- include "sotto.container" $core | nindent 10 }}
-          env:
-            - {name: POD_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
-            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
-          volumeMounts:
-            - {name: config, mountPath: /run/config, readOnly: true}
-            - {name: pod-config, mountPath: /etc/sotto}
-            {{- if .Values.core.zoneLookup }}
-            - {name: api, mountPath: /run/api, readOnly: true}
-            {{- end }}
+        {{- include "sotto.zoneContainer" $core | nindent 8 }}
         - name: join
           args: [kube, await-join, --key-file=/run/secret/join-key, --peers={{ $name }}, --founder={{ $name }}-0]
           {{- include "sotto.container" $core | nindent 10 }}
@@ -139,6 +126,9 @@ spec:
             httpGet: {scheme: HTTPS, host: 127.0.0.1, port: admin, path: /readyz}
             periodSeconds: 2
             timeoutSeconds: 2
+            # Lets every meeting get a standby again before the next pod is replaced or evicted. Older
+            # versions of Kubernetes ignore minReadySeconds with the policy Parallel.
+            successThreshold: 8
           lifecycle:
             preStop:
               exec:
@@ -153,12 +143,8 @@ spec:
         - {name: {{ . }}, secret: {secretName: {{ $.Release.Name }}-{{ . }}, defaultMode: 288, items: [{key: token, path: token}]}}
         {{- end }}
         {{- end }}
-        {{- if .Values.core.zoneLookup }}
-        - name: api
-          projected:
-            sources:
-              - serviceAccountToken: {path: token, expirationSeconds: 600}
-              - configMap: {name: kube-root-ca.crt}
+        {{- if include "sotto.readsNode" . }}
+        {{- include "sotto.apiVolume" . | nindent 8 }}
         {{- end }}
         {{- with .Values.tls.secretName }}
         - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 288}}

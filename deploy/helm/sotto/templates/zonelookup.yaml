@@ -1,4 +1,4 @@
-{{- if .Values.core.zoneLookup }}
+{{- if include "sotto.readsNode" . }}
 {{- $labels := include "sotto.labels" (list . "core") }}
 {{- $name := printf "%s:%s-zone" .Release.Namespace .Release.Name }}
 apiVersion: v1

@@ -25,40 +25,56 @@ const (
 	apiTimeout    = 10 * time.Second
 )
 
-// FetchZone asks the API server at an address for the zone of a Kubernetes node. The directory
+// Node describes the machine of a pod.
+type Node struct {
+	Zone        string
+	ExternalIPs []string
+}
+
+// FetchNode asks the API server at an address for a Kubernetes node. The directory
 // credentials has a service account's token and ca.crt.
-func FetchZone(address, credentials, node string) (string, error) {
+func FetchNode(address, credentials, node string) (Node, error) {
 	roots, err := certfile.LoadPool(filepath.Join(credentials, "ca.crt"))
 	if err != nil {
-		return "", err
+		return Node{}, err
 	}
 	bearer, err := config.ReadSecret(filepath.Join(credentials, "token"))
 	if err != nil {
-		return "", err
+		return Node{}, err
 	}
 	request, err := http.NewRequest(http.MethodGet, "https://"+address+"/api/v1/nodes/"+url.PathEscape(node), nil)
 	if err != nil {
-		return "", err
+		return Node{}, err
 	}
 	request.Header.Set("Authorization", "Bearer "+bearer)
 	client := http.Client{Transport: egress.NewDirectTransport(&tls.Config{RootCAs: roots}), Timeout: apiTimeout}
 	response, err := client.Do(request)
 	if err != nil {
-		return "", err
+		return Node{}, err
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("get the Kubernetes node %s: %s", node, response.Status)
+		return Node{}, fmt.Errorf("get the Kubernetes node %s: %s", node, response.Status)
 	}
 	var object struct {
 		Metadata struct{ Labels map[string]string }
+		Status   struct {
+			Addresses []struct{ Type, Address string }
+		}
 	}
 	err = json.NewDecoder(io.LimitReader(response.Body, maxNodeBytes)).Decode(&object)
-	return object.Metadata.Labels[zoneLabel], err
+	found := Node{Zone: object.Metadata.Labels[zoneLabel]}
+	for _, a := range object.Status.Addresses {
+		if a.Type == "ExternalIP" {
+			found.ExternalIPs = append(found.ExternalIPs, a.Address)
+		}
+	}
+	return found, err
 }
 
-// WriteConfig copies a configuration file, and sets cluster.zone unless the file does.
-func WriteConfig(from, to, zone string) error {
+// WriteConfig copies a configuration file, and sets cluster.zone and media.public_addresses unless the
+// file does.
+func WriteConfig(from, to, zone string, public ...string) error {
 	text, err := os.ReadFile(from)
 	if err != nil {
 		return err
@@ -72,6 +88,11 @@ func WriteConfig(from, to, zone string) error {
 	}
 	if doc.Get("cluster.zone") == nil {
 		if err := doc.Set("cluster.zone", zone); err != nil {
+			return err
+		}
+	}
+	if len(public) > 0 && doc.Get("media.public_addresses") == nil {
+		if err := doc.Set("media.public_addresses", public); err != nil {
 			return err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
@@ -42,6 +43,11 @@ func AddChecks(lines []doctor.Line, cfg config.Config, dir, version string, get 
 	}
 	lines = append(lines, doctor.Line{Status: doctor.OK, Check: "cluster", Found: fmt.Sprintf("node %s of cluster %s", m.identity.Name(), m.id())},
 		checkNodeCertificate(m.identity.Expiry(), time.Now()))
+	if fault := redundancy.CheckMediaName(cfg, m.identity.Name()); fault != nil {
+		if i := slices.IndexFunc(lines, func(l doctor.Line) bool { return l.Check == fault.Subject }); i >= 0 {
+			lines[i] = doctor.Line{Status: doctor.Fail, Check: fault.Subject, Found: fault.Found, Do: fault.Remedy}
+		}
+	}
 	if _, ok := dirlock.ReadInstance(dir); ok {
 		return append(lines, examineRunningMember(get)...)
 	}

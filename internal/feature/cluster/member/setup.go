@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -73,7 +74,9 @@ func (s Setup) Init() (change admin.MembershipChange, err error) {
 		return change, err
 	}
 	state := roster.NewState(roster.Member{Key: candidate.Key, Name: candidate.Name, Addr: candidate.Addr, Admitted: time.Now().UnixMilli()})
-	return s.saveMembership(ca, candidate.Name, key, state)
+	change, err = s.saveMembership(ca, candidate.Name, key, state)
+	change.Notes = s.warnAboutMediaName(candidate.Name)
+	return change, err
 }
 
 // Join redeems a token and installs the cluster's secrets. It keeps a copy of any that it replaces.
@@ -113,6 +116,9 @@ func (s Setup) Join(ctx context.Context, text string) (change admin.MembershipCh
 	}
 	if err != nil {
 		return change, fmt.Errorf("the node was admitted, but cannot save that; join again, or run `sotto ctl node remove %s` on a member: %w", candidate.Name, err)
+	}
+	if !candidate.WitnessOnly {
+		notes = slices.Concat(notes, s.warnAboutMediaName(candidate.Name), s.warnAboutConnections(ctx, admission.Roster))
 	}
 	change.Notes = notes
 	return change, os.Remove(keyFile)

@@ -48,7 +48,11 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	if err != nil {
 		return fmt.Errorf("the invitation's configuration: %w", err)
 	}
-	unset, err := mergeSettings(doc, own, cfg.Overrides)
+	token, err := join.ParseToken(in.Token)
+	if err != nil {
+		return err
+	}
+	unset, err := mergeSettings(doc, own, cfg.Overrides, findRoute(token.Addr))
 	if err != nil {
 		return err
 	}

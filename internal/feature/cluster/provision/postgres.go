@@ -20,6 +20,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -28,8 +29,6 @@ import (
 const (
 	scramIterations = 4096 // PostgreSQL's default; the passwords are random
 	replayTimeout   = 20 * time.Second
-	// The connections of one node.
-	coreConnections, serviceConnections = 26, 12
 )
 
 var (
@@ -250,8 +249,8 @@ func deriveVerifier(password string) (string, error) {
 func (s *Server) CheckCapacity(ctx context.Context, databases int, out io.Writer) error {
 	var limit int
 	err := s.conn.QueryRow(ctx, `SELECT current_setting('max_connections')::int`).Scan(&limit)
-	if needed := 3 * (coreConnections + (databases-1)*serviceConnections); err == nil && limit < needed {
-		fmt.Fprintf(out, "Warning: max_connections is %d, and three busy nodes can open %d connections. Raise it, or requests will fail under load and after an outage.\n", limit, needed)
+	if found, remedy := redundancy.CheckConnections(limit, 3, databases); err == nil && found != "" {
+		fmt.Fprintf(out, "Warning: %s: %s.\n", found, remedy)
 	}
 	return err
 }

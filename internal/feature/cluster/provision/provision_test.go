@@ -34,18 +34,32 @@ func wantError(t *testing.T, err error, text string) {
 func TestMergeKeepsNodeSettings(t *testing.T) {
 	const inviter = "cluster = {name = 'n1', zone = 'a', region = 'r'}\nserver = {url = 'u', listen = ':443', admin_listen = '198.18.0.1:1'}"
 	own := parseDocument(t, "server.url = 'old'\nlog.level = 'warn'\ncluster.zone = 'b'")
-	_, err := mergeSettings(parseDocument(t, inviter), own, nil)
+	_, err := mergeSettings(parseDocument(t, inviter), own, nil, route{})
 	wantError(t, err, "--set server.admin_listen=")
 	overrides := map[string]string{"server.admin_listen": "198.18.0.2:1"}
 	for range 2 {
 		doc := parseDocument(t, inviter)
-		unset := must.Get(mergeSettings(doc, own, overrides))(t)
+		unset := must.Get(mergeSettings(doc, own, overrides, route{}))(t)
 		const want = "map[cluster.region:r cluster.zone:b server.admin_listen:198.18.0.2:1 server.listen::443 server.url:u] [cluster.name]"
 		if got := fmt.Sprint(maps.Collect(doc.All()), unset); got != want {
 			t.Errorf("got %s", got)
 		}
 		own, overrides = doc, nil
 	}
+}
+
+func TestMergeFindsOwnAddresses(t *testing.T) {
+	via := route{netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")}
+	for _, public := range []string{"['203.0.113.1', 'stun:a.test']", "'203.0.113.1, stun:a.test'"} {
+		doc := parseDocument(t, "server.admin_listen = '10.0.0.1:8444'\nmedia.bind_address = '10.0.0.1'\nmedia.public_addresses = "+public)
+		must.Get(mergeSettings(doc, parseDocument(t, ""), nil, via))(t)
+		const want = "map[media.bind_address:10.0.0.2 media.public_addresses:[stun:a.test] server.admin_listen:10.0.0.2:8444]"
+		if got := fmt.Sprint(maps.Collect(doc.All())); got != want {
+			t.Errorf("got %s", got)
+		}
+	}
+	_, err := mergeSettings(parseDocument(t, "server.admin_listen = '10.9.0.1:8444'"), parseDocument(t, ""), nil, via)
+	wantError(t, err, "--set server.admin_listen=")
 }
 
 func TestOverridesHaveTheTypeOfTheirKey(t *testing.T) {
@@ -153,7 +167,7 @@ func FuzzInvitation(f *testing.F) {
 			return
 		}
 		listFiles(doc, func(path string) []byte { return []byte(path) })
-		if _, err := mergeSettings(doc, parseDocument(t, ""), nil); err == nil && parseDocument(t, string(doc.Bytes())).Get("cluster.name") != nil {
+		if _, err := mergeSettings(doc, parseDocument(t, ""), nil, route{}); err == nil && parseDocument(t, string(doc.Bytes())).Get("cluster.name") != nil {
 			t.Error("the name was copied")
 		}
 	})

@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	// nodeKeys describe one node, and are never copied.
+	// nodeKeys describe one node, and are not copied, except for STUN servers.
 	nodeKeys = []string{
 		"cluster.name", "cluster.advertise", "cluster.zone", "cluster.witness_only",
 		"media.public_addresses", "turn.relay_addresses", "sip.name", "sip.public_address",
@@ -29,6 +29,9 @@ var (
 func bindsMachineAddress(key string, value any) bool {
 	if list, ok := value.([]any); ok {
 		return slices.ContainsFunc(list, func(item any) bool { return bindsMachineAddress(key, item) })
+	}
+	if addr, err := netip.ParseAddr(fmt.Sprint(value)); err == nil && key == "media.bind_address" {
+		return !addr.IsUnspecified() && !addr.IsLoopback()
 	}
 	listen, err := netip.ParseAddrPort(fmt.Sprint(value))
 	return strings.HasSuffix(key, "listen") && err == nil && !listen.Addr().IsUnspecified() && !listen.Addr().IsLoopback()
@@ -49,7 +52,7 @@ func ParseOverride(key, text string) any {
 
 // mergeSettings turns the inviting node's configuration into that of this node. It returns the keys
 // that only the inviting node sets.
-func mergeSettings(shared, own *tomledit.Document, overrides map[string]string) (unset []string, _ error) {
+func mergeSettings(shared, own *tomledit.Document, overrides map[string]string, via route) (unset []string, _ error) {
 	values := map[string]any{}
 	for key, value := range own.All() {
 		if slices.Contains(nodeKeys, key) || slices.Contains(defaultKeys, key) || bindsMachineAddress(key, value) {
@@ -63,7 +66,11 @@ func mergeSettings(shared, own *tomledit.Document, overrides map[string]string) 
 		switch {
 		case values[key] != nil:
 		case bindsMachineAddress(key, value):
-			return nil, fmt.Errorf("%s is an address of the inviting node (%v): pass this node's with --set %[1]s=ADDRESS:PORT", key, value)
+			if values[key] = via.translateAddress(value); values[key] == nil {
+				return nil, fmt.Errorf("%s is an address of the inviting node (%v): pass this node's with --set %[1]s=VALUE", key, value)
+			}
+		case key == "media.public_addresses" && len(selectSTUNServers(value)) > 0:
+			values[key] = selectSTUNServers(value)
 		case slices.Contains(nodeKeys, key):
 			values[key], unset = nil, append(unset, key)
 		}

@@ -4,26 +4,37 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-// selectStandbys counts the connected standbys, and those that synchronous_standby_names selects. It
+// selectServerState reads max_connections and the time.
+// It counts the connected standbys, and those that synchronous_standby_names selects. It
 // does not use sync_state, which only a role with pg_read_all_stats can read. The statement is in no
 // migrated domain, because SQLite cannot prepare it.
-var selectStandbys = new(store.Domain).Query(`SELECT count(*), count(*) FILTER (WHERE application_name <> '' AND
-	regexp_split_to_array(lower(current_setting('synchronous_standby_names')), '[ ,()"]+') && ARRAY['*', lower(application_name)])
+var selectServerState = new(store.Domain).Query(`SELECT count(*), count(*) FILTER (WHERE application_name <> '' AND
+	regexp_split_to_array(lower(current_setting('synchronous_standby_names')), '[ ,()"]+') && ARRAY['*', lower(application_name)]),
+	current_setting('max_connections')::bigint, (extract(epoch FROM clock_timestamp()) * 1000)::bigint
 	FROM pg_stat_replication`)
 
-// NewDatabaseCheck returns the check of the appliance's PostgreSQL server.
-func NewDatabaseCheck(db *store.Monitor, self node.ID) Check {
+// NewDatabaseCheck returns the check of the appliance's PostgreSQL server, and of this node's clock.
+func NewDatabaseCheck(db *store.Monitor, cfg config.Config, self node.ID, listNodes func() []node.Info) Check {
 	return func(ctx context.Context, r *Report) {
-		var connected, synchronous int64
-		err := db.Writes.Ready()
+		var connected, synchronous, limit, millis int64
+		sent, err := time.Now(), db.Writes.Ready()
 		if err == nil {
-			err = db.View(ctx, func(tx *store.Tx) error { return tx.One(selectStandbys, nil, &connected, &synchronous) })
+			err = db.View(ctx, func(tx *store.Tx) error {
+				return tx.One(selectServerState, nil, &connected, &synchronous, &limit, &millis)
+			})
+		}
+		if err == nil {
+			r.checkClock(self, sent, time.UnixMilli(millis), time.Now())
+			if found, remedy := CheckConnections(int(limit), countServingNodes(listNodes()), CountDatabases(cfg)); found != "" && !store.IsPooled(db) {
+				r.AddSinglePoint(Database, found, remedy)
+			}
 		}
 		switch {
 		case err != nil:

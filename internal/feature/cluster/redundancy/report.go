@@ -16,6 +16,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 )
 
@@ -73,7 +74,8 @@ type Report struct {
 	Services                 []Service
 	SinglePoints, Unobserved []admin.RedundancyFinding
 
-	databaseDown bool // known only of the assessing node
+	faults       []health.Fault // of the assessing node
+	databaseDown bool           // known only of the assessing node
 }
 
 // AddService reports a service that is in use. Repeated calls add instances.
@@ -92,6 +94,7 @@ func (r *Report) AddUnobserved(kind Kind, found, remedy string) {
 func (r *Report) addReport(other Report) {
 	r.Obstacle = cmp.Or(r.Obstacle, other.Obstacle)
 	r.databaseDown = r.databaseDown || other.databaseDown
+	r.faults = append(r.faults, other.faults...)
 	r.Services = append(r.Services, other.Services...)
 	r.SinglePoints, r.Unobserved = append(r.SinglePoints, other.SinglePoints...), append(r.Unobserved, other.Unobserved...)
 }

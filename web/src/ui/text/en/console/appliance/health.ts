@@ -10,6 +10,8 @@ export default {
   'severity.warning': 'Warning',
   'kind.backup_failed': 'Backup failed',
   'kind.certificate_warning': 'Certificate',
+  'kind.clock_wrong': 'Wrong clock',
+  'kind.media_address_wrong': 'Wrong media address',
   'kind.overloaded': 'Overloaded',
   'kind.crash_loop': 'Service keeps crashing',
   'kind.service_not_ready': 'Service not ready',

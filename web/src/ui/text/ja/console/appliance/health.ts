@@ -12,6 +12,8 @@ export default {
   'severity.warning': '警告',
   'kind.backup_failed': 'バックアップの失敗',
   'kind.certificate_warning': '証明書',
+  'kind.clock_wrong': '時刻のずれ',
+  'kind.media_address_wrong': 'メディア用アドレスの誤り',
   'kind.overloaded': '過負荷',
   'kind.crash_loop': 'サービスの異常終了',
   'kind.service_not_ready': 'サービスが利用不可',
