@@ -106,6 +106,11 @@ func TestDeviceListAdmitsAtCutOffSite(t *testing.T) {
 		s.expectVerdict(bob, token.ErrExpired) // a connected site
 		r.startSite(dir, longAutonomy).expectVerdict(carol, issuer.ErrCutOff)
 
+		incomplete := r.startSite(dir, longAutonomy)
+		incomplete.expectVerdict(bob, nil)
+		incomplete.copies.ReportMissing("revoked-grants")
+		incomplete.expectVerdict(bob, issuer.ErrCutOff)
+
 		expired := r.startSite(dir, time.Hour)
 		must.Succeed(r, os.Truncate(filepath.Join(dir, "local-copy", "devices"), 100))
 		for want, s := range map[error]site{localcopy.ErrExpired: expired, localcopy.ErrDamaged: r.startSite(dir, longAutonomy)} {

@@ -1,6 +1,7 @@
 package issuer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,6 +76,7 @@ type Copies interface {
 	Write(name string, at time.Time, value any) error
 	Read(name string, value any) (time.Time, error)
 	CheckAge(name string, at time.Time) error
+	FindProblems() error
 }
 
 // DeviceList is a verifier's copy of the list of signed-in devices, by which a cut-off site admits
@@ -221,7 +223,7 @@ func (l *DeviceList) readUsable() (map[string]ListedDevice, time.Time, error) {
 	if l.devices == nil {
 		return nil, l.at, errors.New("the node has no device list")
 	}
-	if err := l.copies.CheckAge(devicesCopy, l.at); err != nil {
+	if err := cmp.Or(l.copies.CheckAge(devicesCopy, l.at), l.copies.FindProblems()); err != nil { // the revocations are a copy too
 		return nil, l.at, err
 	}
 	return l.devices, l.at, nil
