@@ -67,6 +67,7 @@ const findings = [
   'to restore the last backups, stop Sotto and run `sotto restore --force --kit FILE`, or `sotto {service} restore` for this service alone',
   'store.database does not answer',
   'store.database answers, but this node cannot use it: {phrase}',
+  'local copy',
   'remove the cause; the node keeps trying',
   'the local copy of the {copy} cannot be used: it is damaged',
   'the local copy of the {copy} cannot be used: it is older than cluster.autonomy_hours, or the clock is wrong',

@@ -66,6 +66,7 @@ export default {
   'to restore the last backups, stop Sotto and run `sotto restore --force --kit FILE`, or `sotto {service} restore` for this service alone': '最新のバックアップから復元するには、Sotto を停止して `sotto restore --force --kit FILE` を実行してください。このサービスだけを復元する場合は `sotto {service} restore` を実行してください',
   'store.database does not answer': 'store.database が応答しません',
   'store.database answers, but this node cannot use it: {phrase}': 'store.database は応答していますが、このノードからは使用できません：{phrase}',
+  'local copy': 'ローカルコピー',
   'remove the cause; the node keeps trying': '原因を取り除いてください。ノードは自動的に再試行します',
   'the local copy of the {copy} cannot be used: it is damaged': 'ローカルコピー（{copy}）が破損しています',
   'the local copy of the {copy} cannot be used: it is older than cluster.autonomy_hours, or the clock is wrong': 'ローカルコピー（{copy}）が cluster.autonomy_hours の期限を過ぎているか、時刻がずれています',
