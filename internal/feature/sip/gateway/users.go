@@ -92,6 +92,7 @@ func (s *userSync) checkUsers(ctx context.Context, sweep bool) (complete bool, _
 	if len(changed) == 0 {
 		return complete, err
 	}
+	s.store.Fallback.SuspendUsers(store.UserStates(changed))
 	if failure := store.UserStates(changed).Save(ctx, s.store); failure != nil {
 		return false, errors.Join(err, failure)
 	}

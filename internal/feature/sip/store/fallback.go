@@ -1,10 +1,12 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -95,6 +97,36 @@ func (f *Fallback) CheckSettings() error {
 func (f *Fallback) FindProblems() error {
 	_ = f.CheckSettings() // records an expiry
 	return f.copies.FindProblems()
+}
+
+// SuspendUsers applies revocations during an outage, because the appliance may learn of them before the
+// gateway has reconnected. It makes no user active.
+func (f *Fallback) SuspendUsers(states UserStates) {
+	states = maps.Clone(states)
+	maps.DeleteFunc(states, func(user, state string) bool { return user == "" || state == UserActive })
+	if len(states) == 0 || !f.IsOffline() {
+		return
+	}
+	f.amendSnapshot(func(next *Snapshot) {
+		next.Accounts, next.Extensions = slices.Clone(next.Accounts), slices.Clone(next.Extensions)
+		for i, a := range next.Accounts {
+			next.Accounts[i].UserState = cmp.Or(states[a.User], a.UserState)
+		}
+		for i, e := range next.Extensions {
+			next.Extensions[i].UserState = cmp.Or(states[e.User], e.UserState)
+		}
+	})
+}
+
+// amendSnapshot publishes a changed shallow copy of the settings, until the database's are loaded again.
+func (f *Fallback) amendSnapshot(change func(*Snapshot)) {
+	s := f.store
+	s.publishMu.Lock()
+	defer s.publishMu.Unlock()
+	next := *s.Snapshot()
+	next.Revision, next.Replaced = localRevision, make(chan struct{})
+	change(&next)
+	close(s.snapshot.Swap(&next).Replaced)
 }
 
 // readCopy returns a nil snapshot if no copy is usable.

@@ -37,7 +37,14 @@ func TestOutageAcrossRestarts(t *testing.T) {
 	}
 	s := start(online)
 	must.Succeed(t, attempt(s, "before"), s.RenewLease(ctx, now, LeaseReady, []Checkpoint{{ID: "before"}}))
+	must.Succeed(t, s.PutAccount(ctx, Account{Username: "desk", Password: "a-long-password", User: "u_ann", UserState: UserActive}))
 	s.db.online.Store(false)
+	for _, state := range []string{"disabled", UserActive} {
+		s.Fallback.SuspendUsers(UserStates{"u_ann": state})
+		if _, enabled := s.Snapshot().Account("desk"); enabled {
+			t.Errorf("the account is enabled after the state %s", state)
+		}
+	}
 	must.Succeed(t, attempt(s, "during"), s.Ledger.AddBlock(ctx, Block{Kind: BlockUser, Value: "u_ann", Rule: "burstCalls"}),
 		s.Spool.Add(CDR{ID: "before", StartedAt: now, EndedAt: now}),
 		os.WriteFile(filepath.Join(s.Spool.dir, "0"+spoolSuffix), []byte("damaged"), 0o600))

@@ -68,17 +68,14 @@ func (l *Ledger) changeState(change func()) error {
 func (l *Ledger) publishBlocks() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s := l.store
-	s.publishMu.Lock()
-	defer s.publishMu.Unlock()
-	next := *s.Snapshot()
-	next.Revision, next.Replaced, next.Blocks = localRevision, make(chan struct{}), slices.Clone(next.Blocks)
-	for _, b := range l.state.Blocks {
-		if !slices.Contains(next.Blocks, b) {
-			next.Blocks = append(next.Blocks, b)
+	l.store.Fallback.amendSnapshot(func(next *Snapshot) {
+		next.Blocks = slices.Clone(next.Blocks)
+		for _, b := range l.state.Blocks {
+			if !slices.Contains(next.Blocks, b) {
+				next.Blocks = append(next.Blocks, b)
+			}
 		}
-	}
-	close(s.snapshot.Swap(&next).Replaced)
+	})
 }
 
 func (l *Ledger) addAttempt(a Attempt, decide func([]Attempt) string) error {
