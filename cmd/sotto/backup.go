@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
@@ -68,6 +69,9 @@ func (c backupCommand) Run(env environment) error {
 	defer node.ReportSeparateServices(env.Out)
 	if c.Directory != "" {
 		return node.WriteSet(ctx, backups.Secret(secret), c.Directory, env.Out)
+	}
+	if trial.IsCopy(node.Core.Dir) {
+		return errors.New("backup: a trial copy makes no backups")
 	}
 	admin, err := (&ctlCommand{location: c.location}).ProvideClient(env).ConnectAdmin()
 	if _, running := dirlock.ReadInstance(node.Core.Dir); !running || err != nil {

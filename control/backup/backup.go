@@ -296,8 +296,10 @@ type Opened struct {
 // removes the folder. An incremental backup needs Complete before its rows are of use.
 func Open(r io.Reader, dir string, identities ...age.Identity) (_ *Opened, err error) {
 	plain, err := age.Decrypt(r, identities...)
-	if err != nil {
-		return nil, fmt.Errorf("backup: decrypt: %w (wrong passphrase or key, or not a backup file)", err)
+	if _, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
+		return nil, fmt.Errorf("backup: decrypt: this recovery kit, key or passphrase does not open the backup (%w)", err)
+	} else if err != nil {
+		return nil, fmt.Errorf("backup: decrypt: the file is empty, damaged, unreadable or not a backup (%w)", err)
 	}
 	o := &Opened{}
 	if o.aside, err = newAside(dir); err != nil {

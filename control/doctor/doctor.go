@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 )
 
 // Status is the verdict of one line.
@@ -449,10 +450,14 @@ func regularBackup(b Backup, now time.Time, running bool) Line {
 		last = "last backup at " + b.Made.Format(time.RFC3339) + " in " + b.To
 	}
 	switch {
+	case strings.Contains(b.Why, destination.ErrStalled.Error()):
+		return Line{Status: Warn, Found: last + ": " + b.Why, Do: destination.StallRemedy}
 	case b.Doubt != "":
 		return Line{Status: Warn, Found: last + "; the test restore failed: " + b.Doubt, Do: "repair the destination or change backup.to; until a test restore succeeds, no old backups are removed"}
 	case strings.Contains(b.Why, "read-only file system"):
 		return Line{Status: Warn, Found: last + ": " + b.Why, Do: "make the destination writable; if it appeared after the start, restart Sotto, so that systemd allows writing there"}
+	case destination.ReportsFull(b.Why):
+		return Line{Status: Warn, Found: last + ": " + b.Why, Do: destination.FullRemedy}
 	case b.Why != "":
 		return Line{Status: Warn, Found: last + ": " + b.Why, Do: "make sure that the destination is reachable and writable; the backup is retried automatically"}
 	case now.Sub(b.Made) > 3*b.Every && running:

@@ -23,7 +23,7 @@ func (cfg Config) grantBackupDirs(specs []Spec, core account) {
 		}
 	}
 	for _, to := range backups.ScheduleOf(cfg.Appliance.Backup).ListDirectories() {
-		if backups.CheckDirectory(context.Background(), cfg.DataDir, to) != nil || !mount.CanChown(to, core.uid) {
+		if mount.Probe(to, mount.LongWait) != nil || backups.CheckDirectory(context.Background(), cfg.DataDir, to) != nil || !mount.CanChown(to, core.uid) {
 			continue // the appliance reports a destination that it cannot use
 		}
 		for _, name := range names {

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -40,8 +41,16 @@ func (cfg Config) applyOverrides(specs []Spec) error {
 	if !cfg.preparesUnits() {
 		return nil
 	}
-	shared := append(backups.ScheduleOf(cfg.Appliance.Backup).ListDirectories(), datadir.SeparatedRoot(cfg.DataDir))
+	shared := backups.ScheduleOf(cfg.Appliance.Backup).ListDirectories()
 	shared = append(shared, cfg.Appliance.Console.BackupDirectories...) // a running unit's sandbox cannot change
+	shared = slices.DeleteFunc(shared, func(dir string) bool {
+		err := mount.Probe(dir, mount.LongWait)
+		if err != nil { // systemd would block on it before it starts a unit
+			cfg.Log.Error("starting without a backup directory; restart Sotto if it is read-only when it returns", "err", err)
+		}
+		return err != nil
+	})
+	shared = append(shared, datadir.SeparatedRoot(cfg.DataDir))
 	own := []string{cfg.DataDir, datadir.Recordings(cfg.DataDir, cfg.Appliance.Recording.Directory)}
 	overrides := map[string]systemd.Override{"sotto.service": {Writable: slices.Concat(shared, own)}}
 	for _, spec := range specs {

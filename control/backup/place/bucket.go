@@ -44,6 +44,7 @@ func (b *Bucket) Put(ctx context.Context, name string, from *os.File) error {
 	}
 	// Object Lock requires a checksum, and Content-MD5 is the one that all stores understand.
 	options := minio.PutObjectOptions{ContentType: "application/octet-stream", NumThreads: 1, SendContentMd5: true}
+	options.DisableContentSha256 = info.Size() == 0 // over HTTP, a signed empty body would lack Content-Length
 	if _, err := b.store.PutObject(ctx, b.name, b.key(name), from, info.Size(), options); err != nil {
 		// S3 has no quotas, so each compatible store has its own code.
 		if r := minio.ToErrorResponse(err); r.StatusCode == http.StatusInsufficientStorage || strings.Contains(r.Code, "QuotaExceeded") {

@@ -235,6 +235,7 @@ func (k *Keeper) runBackup(ctx context.Context, reading time.Time) time.Time {
 	if err != nil {
 		s.Failures, s.Why = s.Failures+1, err.Error()
 	} else {
+		k.forgetLostTests(ctx)
 		failures := s.Failures
 		s.Failures, s.Why, s.Made, s.File, s.Bytes = 0, "", now, name.String(), size
 		k.log.Info("backup made", "file", name.String(), "bytes", size)

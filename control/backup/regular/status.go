@@ -36,6 +36,8 @@ type Status struct {
 	FullBytes  int64  `json:"full_bytes,omitempty"`
 	// Overlap describes another copy of this installation that backs up to the destination, if there is one.
 	Overlap string `json:"overlap,omitempty"`
+	// Unusable is the name of the last full backup that was found missing or damaged.
+	Unusable string `json:"unusable,omitempty"`
 }
 
 // Read returns how the backups in a place are, by the folder and the place of a Config. The folder may be another user's.

@@ -6,6 +6,9 @@ import (
 	"syscall"
 )
 
+// FullRemedy is the remedy for ErrFull.
+const FullRemedy = "free some space, or lower backup.keep_days; the backup is retried automatically"
+
 var (
 	// ErrFull means that a destination, or the disk on which a backup is prepared, lacks space.
 	ErrFull = errors.New("not enough space")

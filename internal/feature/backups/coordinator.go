@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -233,6 +234,7 @@ func (c *Coordinator) finishSet(ctx context.Context, d *writer, parts partStatus
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err == nil:
+		c.markLostSets(ctx, d, parts)
 		err = putJSON(locateState(d.stateDir, d.to, "set.json"), set, 0o600)
 	case destination.ReadSetFailure(d.stateDir, d.to) == "":
 		c.log.Error("a backup set has failed its check; repeating it", "to", d.to, "err", err)
@@ -259,7 +261,15 @@ func (c *Coordinator) saveSet(set adminops.BackupSet) error {
 func (c *Coordinator) watchMarker(ctx context.Context, d *writer) error {
 	status, _ := regular.Read(d.stateDir, d.to) // zero until the first attempt
 	for usable := status.Why == ""; ctx.Err() == nil; run.Sleep(ctx, markerInterval) {
-		err := d.require(ctx)
+		stalled, err := c.awaitCheck(ctx, d, func() error {
+			if mount.Ping(d.to); ctx.Err() != nil { // the marker may be cached
+				return ctx.Err()
+			}
+			return d.require(ctx)
+		})
+		if stalled && slices.ContainsFunc(c.readParts(d.to), func(p partStatus) bool { return p.Why != "" }) {
+			usable = false
+		}
 		if usable == (err == nil) || ctx.Err() != nil {
 			continue
 		}

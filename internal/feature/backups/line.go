@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/lineage"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
@@ -100,7 +101,7 @@ func (r *restorer) beginLine() error {
 	if err := first.asOwner(func() error { return first.target.writeLine(line) }); err != nil {
 		return fmt.Errorf("restore: begin a line of backups: %w", err)
 	}
-	if first.target.Markers != nil {
+	if first.target.Markers != nil && !trial.IsCopy(first.target.Dir) {
 		fmt.Fprintf(r.out, "note: this restore begins the line of backups %q, whose parent is %q\n", line.ID, lineage.FormatID(line.Parent))
 	}
 	return nil

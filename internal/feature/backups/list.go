@@ -12,10 +12,14 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
 // ListBackups returns the scheduled backups of a service in a destination, newest first.
 func (n Node) ListBackups(ctx context.Context, to, service string) (names []backup.Name, err error) {
+	if err := probeDestination(to, mount.ShortWait); err != nil {
+		return nil, err
+	}
 	dir := service
 	for _, t := range n.ListTargets() {
 		if t.Name == service {

@@ -192,7 +192,7 @@ func (r *restorer) checkManifests(ctx context.Context) error {
 	for _, name := range slices.Sorted(maps.Values(newest)) {
 		m, err := readManifest(ctx, dir, name, r.set.SigningKey)
 		if err != nil {
-			r.reportDefect("cannot use %s/%s: %v", manifestDir, name, err)
+			r.reportDefect("cannot use %s/%s: %v; remove it if it is a stray copy, or else run `sotto backup` for a new set", manifestDir, name, err)
 			continue
 		}
 		all.Files = append(all.Files, slices.DeleteFunc(m.Files, func(f File) bool { return slices.Contains(all.Files, f) })...)

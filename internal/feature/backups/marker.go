@@ -101,7 +101,9 @@ func (m *marker) identify(ctx context.Context) (string, error) {
 	}
 	var unmounted error
 	if !isBucket(m.to) {
-		unmounted = mount.Check(m.to)
+		if unmounted = mount.Check(m.to); errors.Is(unmounted, mount.ErrNoResponse) {
+			return "", unmounted
+		}
 	}
 	status, _ := regular.Read(m.stateDir, m.to) // zero until the first backup
 	_, err = os.Lstat(locateState(m.stateDir, m.to, "accept"))
@@ -125,7 +127,11 @@ func (m *marker) describeAbsence(reason string) error {
 	if m.service != supervisor.Core {
 		accept = "touch " + locateState(m.stateDir, m.to, "accept")
 	}
-	return fmt.Errorf("%w, and %s; mount it, or run `%s` to use it as it is", destination.ErrNoMarker, reason, accept)
+	remedy := "mount it"
+	if isBucket(m.to) {
+		remedy = "check the bucket and the prefix"
+	}
+	return fmt.Errorf("%w, and %s; %s, or run `%s` to use it as it is", destination.ErrNoMarker, reason, remedy, accept)
 }
 
 func (m *marker) holdsOwnBackup(ctx context.Context, files []string) bool {

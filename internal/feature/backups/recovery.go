@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
@@ -41,13 +42,16 @@ type RecoverConfig struct {
 func (c *RestoreConfig) ReadKit(file string, stdin io.Reader) (err error) {
 	switch file {
 	case "":
-		return nil
+		return c.probeSource()
 	case "-":
 		c.kit, err = recoverykit.Read(stdin)
 	default:
 		c.kit, err = recoverykit.ReadFile(file)
 	}
-	switch c.From = cmp.Or(c.From, c.kit.Destination); {
+	if c.From = cmp.Or(c.From, c.kit.Destination); err == nil {
+		err = c.probeSource()
+	}
+	switch {
 	case err != nil:
 		return fmt.Errorf("restore: %w", err)
 	case c.kit.BackupKey == "":
@@ -266,7 +270,9 @@ func (c RecoverConfig) startUnits(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	for _, to := range ScheduleOf(node.Config.Backup).ListDirectories() {
-		if _, err := os.Stat(to); err != nil {
+		if err := mount.Probe(to, mount.ShortWait); err != nil {
+			fmt.Fprintf(out, "warning: %v\n", err)
+		} else if _, err := os.Stat(to); err != nil {
 			fmt.Fprintf(out, "warning: create or mount %s, or backups to it fail\n", to)
 		}
 	}

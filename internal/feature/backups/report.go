@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
@@ -68,6 +69,9 @@ func (r *restorer) reportSet(targets []Target) {
 	}
 	if r.set.Recordings > 0 {
 		fmt.Fprintf(r.out, "warning: %d recordings are not in the backup, because backup.recordings was off\n", r.set.Recordings)
+	}
+	if trial.IsCopy(core.target.Dir) {
+		return
 	}
 	fmt.Fprintf(r.out, "warning: a restore loses all changes after %s. Members who were removed from a space since then are back and can read new messages: "+
 		"remove them again. Meeting links that were replaced and rooms that were closed since then work again: have their owners repeat that. "+

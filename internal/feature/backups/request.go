@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/store/lossmarker"
@@ -50,8 +51,9 @@ func RequestSet(ctx context.Context, admin AdminClient, out io.Writer) error {
 		if list.Sets == nil {
 			return errors.New("backup: the running appliance is too old to report sets; `sotto ctl backups` shows the result")
 		}
+		stalls := dropStalled(&list)
 		if sets, finished := findRequestedSets(list, request.RequestedAt); finished {
-			return printSets(sets, out)
+			return errors.Join(printSets(sets, out), stalls)
 		}
 	}
 	return ctx.Err()
@@ -66,6 +68,18 @@ func checkServiceDatabases(admin AdminClient) (losses error) {
 		}
 	}
 	return losses
+}
+
+// dropStalled removes the destinations that do not respond, and returns an error for each.
+func dropStalled(list *adminops.BackupStatusList) (stalls error) {
+	list.Backups = slices.DeleteFunc(list.Backups, func(s adminops.BackupStatus) bool {
+		if s.Error != destination.ErrStalled.Error() {
+			return false
+		}
+		stalls = errors.Join(stalls, fmt.Errorf("backup: %s: %w; %s", s.Destination, destination.ErrStalled, destination.StallRemedy))
+		return true
+	})
+	return stalls
 }
 
 func findRequestedSets(list adminops.BackupStatusList, requested time.Time) (sets []adminops.BackupSet, finished bool) {

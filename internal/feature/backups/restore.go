@@ -14,6 +14,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -66,6 +67,9 @@ type restorer struct {
 }
 
 func newRestorer(c RestoreConfig, out io.Writer) (r *restorer, err error) {
+	if err := c.probeSource(); err != nil {
+		return nil, err
+	}
 	switch {
 	case c.FilesOnly && c.Verify:
 		return nil, errors.New("--files-only cannot be combined with --verify")
@@ -240,6 +244,7 @@ func (r *restorer) restoreFiles(ctx context.Context, targets []Target) (err erro
 		err = restoreBlobs(ctx, r.cfg, targets[0], r.out)
 	}
 	for _, t := range targets {
+		t.enabled = t.enabled || r.cfg.FilesOnly && trial.IsCopy(t.Dir) // its configuration has no [backup] section
 		if t.enabled = t.enabled || slices.Contains(r.set.Parts, t.Name); t.recordings != "" && (t.enabled || r.cfg.Node != "") {
 			err = errors.Join(err, r.restoreRecordings(ctx, t))
 		}

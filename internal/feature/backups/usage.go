@@ -14,13 +14,18 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/net/s3client"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
-// MeasureDestination adds up the services' directories in a destination. A hung share blocks it.
+// MeasureDestination adds up the services' directories in a destination. A share that stalls meanwhile blocks it.
 func (n Node) MeasureDestination(ctx context.Context, to string) adminops.BackupDestination {
 	usage, measure := adminops.BackupDestination{Destination: to}, n.measureBucket
 	if !isBucket(to) {
-		if err := CheckDirectory(ctx, n.Core.Dir, to); err != nil { // the free space would be that of another disk
+		err := probeDestination(to, mount.ShortWait)
+		if err == nil {
+			err = CheckDirectory(ctx, n.Core.Dir, to) // otherwise the free space would be that of another disk
+		}
+		if err != nil {
 			usage.Error = oneline.Format(err)
 			return usage
 		}

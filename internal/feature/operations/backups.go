@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
@@ -66,9 +67,12 @@ func (b *backupAdmin) ListStatus() (list []adminops.BackupStatus) {
 	return list
 }
 
-// readBackupStatus counts the failure of a whole set as one of the appliance.
+// readBackupStatus counts a stalled destination, and the failure of a whole set, as failures of the appliance.
 func readBackupStatus(process supervisor.BackupState, to string) (regular.Status, error) {
 	s, err := regular.Read(process.Dir, to)
+	if process.Name == supervisor.Core && destination.IsStalled(process.Dir, to) {
+		s.Why = destination.ErrStalled.Error()
+	}
 	if s.Why == "" && process.Name == supervisor.Core {
 		s.Why = destination.ReadSetFailure(process.Dir, to)
 	}
@@ -99,6 +103,9 @@ func (b *backupAdmin) ListDestinations(ctx context.Context) []adminops.BackupDes
 }
 
 func (b *backupAdmin) checkConfigured() error {
+	if trial.IsCopy(b.cfg.DataDir) {
+		return problem.New(http.StatusConflict, "a trial copy makes no backups", "")
+	}
 	if len(b.cfg.Settings.Backup.To) == 0 {
 		return problem.New(http.StatusConflict, "backups are not configured", "set backup.keys and backup.to, and restart")
 	}

@@ -19,13 +19,16 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/control/autocert"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
 const (
@@ -55,6 +58,9 @@ func Examine(cfg config.Config, dir string, e Examination) []doctor.Line {
 	}
 	examined.Backups = mergeBackupFailures(examineBackups(cfg.Backup, services.ListBackupStates(dir)))
 	lines := append(withACMECheck(doctor.Examine(examined), cfg, dir), examineConnectors(e.Connectors)...)
+	if trial.IsCopy(dir) {
+		lines = append(lines, doctor.Line{Status: doctor.OK, Check: "trial copy", Found: "reaches no other server and makes no backups"})
+	}
 	for _, finding := range listSetupFindings(cfg, dir, services, e.HasBackups) {
 		lines = append(lines, formatFault(finding))
 	}
@@ -72,8 +78,16 @@ func examineBackups(cfg config.Backup, processes []supervisor.BackupState) (out 
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
-			if process.Name == supervisor.Core && s.Why == "" && s.File != "" && filepath.IsAbs(to) {
-				if _, err := os.Stat(filepath.Join(to, supervisor.Core, s.File)); errors.Is(err, fs.ErrNotExist) {
+			if process.Name == supervisor.Core && filepath.IsAbs(to) {
+				last := filepath.Join(to, supervisor.Core, s.File)
+				err := mount.Await(to, mount.ShortWait, func() error {
+					mount.Ping(to)
+					_, err := os.Stat(last)
+					return err
+				})
+				if errors.Is(err, mount.ErrNoResponse) {
+					s.Why = destination.ErrStalled.Error()
+				} else if errors.Is(err, fs.ErrNotExist) && s.Why == "" && s.File != "" {
 					s.Why = "the destination lacks " + s.File + "; mount it, or run `sotto backup`"
 				}
 			}
@@ -89,7 +103,9 @@ func examineBackups(cfg config.Backup, processes []supervisor.BackupState) (out 
 func mergeBackupFailures(backups []doctor.Backup) (merged []doctor.Backup) {
 	others := map[int][]string{}
 	for _, b := range backups {
-		isSame := func(m doctor.Backup) bool { return m.To == b.To && m.Why == b.Why && m.Doubt == "" }
+		isSame := func(m doctor.Backup) bool {
+			return m.To == b.To && m.Doubt == "" && (m.Why == b.Why || destination.ReportsFull(m.Why) && destination.ReportsFull(b.Why))
+		}
 		if i := slices.IndexFunc(merged, isSame); i >= 0 && b.Why != "" && b.Doubt == "" {
 			others[i] = append(others[i], b.Of)
 		} else {

@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -38,7 +39,7 @@ func listSetupFindings(cfg config.Config, dir string, services supervisor.Descri
 		return findings
 	}
 	hasSealKey := services.Runs("kms") && !cfg.KMS.Sealed
-	if hasBackups && len(cfg.Backup.To) == 0 {
+	if hasBackups && len(cfg.Backup.To) == 0 && !trial.IsCopy(dir) {
 		remedy := "set backup.keys and backup.to"
 		if hasSealKey {
 			remedy += ", and keep a copy of the seal key elsewhere: no backup contains it, and no message can be read without it"
@@ -77,7 +78,7 @@ func isSealKeyBesideData(kms string) bool {
 }
 
 // listBackupFindings reports each failed backup, and each service that has missed three in a row or
-// whose destination lacks its marker.
+// whose destination lacks its marker or does not respond.
 func listBackupFindings(backups []adminops.BackupStatus, cfg config.Backup, now time.Time) (findings []health.Fault) {
 	for _, b := range backups {
 		if b.Overlap != "" {
@@ -85,6 +86,12 @@ func listBackupFindings(backups []adminops.BackupStatus, cfg config.Backup, now 
 				Kind: health.BackupLinesOverlap, Subject: "backup lines", Found: b.Destination + ": " + b.Overlap,
 				Remedy: "stop the copy that your users do not work on; this clears after three backup intervals. Use `sotto restore --trial` for drills",
 			})
+		}
+		if b.Error == destination.ErrStalled.Error() {
+			findings = append(findings, health.Fault{
+				Kind: health.BackupMissing, Subject: b.Service, Group: b.Destination, Found: b.Destination + ": " + b.Error, Remedy: destination.StallRemedy,
+			})
+			continue
 		}
 		if strings.Contains(b.Error, destination.ErrNoMarker.Error()) {
 			found, remedy, _ := strings.Cut(b.Error, "; ")
@@ -94,13 +101,15 @@ func listBackupFindings(backups []adminops.BackupStatus, cfg config.Backup, now 
 			continue
 		}
 		if failure := cmp.Or(b.Error, b.VerifyError); failure != "" {
-			group := b.Destination
+			group, remedy := b.Destination, "correct that error; the backup is retried automatically"
+			if destination.ReportsFull(failure) {
+				remedy = destination.FullRemedy
+			}
 			if b.Error == "" { // a failed test restore concerns one service's data
 				group = ""
 			}
 			findings = append(findings, health.Fault{
-				Kind: health.BackupFailed, Subject: b.Service, Group: group, Found: b.Destination + ": " + failure,
-				Remedy: "correct that error; the backup is retried automatically",
+				Kind: health.BackupFailed, Subject: b.Service, Group: group, Found: b.Destination + ": " + failure, Remedy: remedy,
 			})
 		}
 		if hours := 3 * cfg.EveryHours; now.Sub(b.LastBackupAt) > time.Duration(hours)*time.Hour {

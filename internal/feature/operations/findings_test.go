@@ -9,9 +9,12 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
 
@@ -82,5 +85,39 @@ func TestFailedTestRestoreIsReportedSeparately(t *testing.T) {
 	}, config.Backup{EveryHours: 1}, now))
 	if len(got) != 2 || got[1].Found != "/a: damaged" {
 		t.Errorf("findings: %+v", got)
+	}
+}
+
+func TestStalledDestinationIsReported(t *testing.T) {
+	to, core := t.TempDir(), supervisor.BackupState{Name: supervisor.Core, Dir: t.TempDir()}
+	_ = mount.Await(to, 0, func() error { <-t.Context().Done(); return nil })
+	if got := examineBackups(config.Backup{To: []string{to}}, []supervisor.BackupState{core}); got[0].Why != destination.ErrStalled.Error() {
+		t.Errorf("doctor: %+v", got)
+	}
+	must.Succeed(t, destination.RecordStall(core.Dir, to, true))
+	status, _ := readBackupStatus(core, to)
+	got := listBackupFindings([]adminops.BackupStatus{{Error: status.Why}}, config.Backup{}, time.Time{})
+	if len(got) != 1 || got[0].Kind != health.BackupMissing || got[0].Grace != 0 {
+		t.Errorf("findings: %+v", got)
+	}
+}
+
+func TestFullDestinationIsReportedOnce(t *testing.T) {
+	const full = ": no space left on device"
+	if got := mergeBackupFailures([]doctor.Backup{{Why: "core" + full}, {Why: "kms" + full}}); len(got) != 1 {
+		t.Errorf("doctor: %+v", got)
+	}
+	if got := listBackupFindings([]adminops.BackupStatus{{Error: full}}, config.Backup{}, time.Time{}); got[0].Remedy != destination.FullRemedy {
+		t.Errorf("findings: %+v", got)
+	}
+}
+
+func TestTrialCopyGetsNoBackupAdvice(t *testing.T) {
+	dir := t.TempDir()
+	must.Succeed(t, trial.WriteConfig(dir, &config.Report{}))
+	for _, f := range listSetupFindings(config.Default(), dir, nil, true) {
+		if f.Kind == health.BackupNotConfigured {
+			t.Error(f)
+		}
 	}
 }

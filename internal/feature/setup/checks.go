@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -57,6 +58,9 @@ func (p *plan) checkPaths() (err error) {
 		refuse("%s is not empty, and Sotto would become the owner of its contents; choose a new directory with --data", p.dataDir)
 	}
 	for _, dir := range p.listBackupDirs() {
+		if stalled := mount.Probe(dir, mount.LongWait); stalled != nil {
+			return errors.Join(err, stalled)
+		}
 		found, _ := fs.Glob(os.DirFS(dir), "core/*.age") // the pattern is valid
 		switch {
 		case len(found) > 0 && dir != p.state.Answers.BackupTo && (p.BackupTo != "" || p.state.loaded == nil):

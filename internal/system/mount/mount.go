@@ -12,10 +12,10 @@ import (
 	"syscall"
 )
 
-// Check fails if a path is at or under a mount point of /etc/fstab that is not mounted.
+// Check fails if a path is at or under a mount point of /etc/fstab that is not mounted, or does not respond.
 func Check(path string) error {
 	table, _ := os.ReadFile("/etc/fstab") // a container has none
-	return checkEntries(parseTable(string(table)), path)
+	return Await(path, LongWait, func() error { return checkEntries(parseTable(string(table)), path) })
 }
 
 func checkEntries(entries []entry, path string) error {

@@ -23,12 +23,15 @@ const (
 )
 
 // mountShare mounts DIR-export, to which everyone may write, at DIR. It must precede the machine's boot.
-func mountShare(t *testing.T, dir, options string) {
+// It returns the process that serves the share.
+func mountShare(t *testing.T, dir, options string) *os.Process {
 	export := dir + "-export"
 	must.Succeed(t, os.Mkdir(dir, 0o755), os.Mkdir(export, 0o755), os.Chmod(export, 0o777))
-	lab.StartProcess(t, nil, exec.Command(suite.RequireTool(t, "bindfs"), append(strings.Fields(options), "-f", export, dir)...))
+	server := exec.Command(suite.RequireTool(t, "bindfs"), append(strings.Fields(options), "-f", export, dir)...)
+	lab.StartProcess(t, nil, server)
 	t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) })
 	must.Eventually(t, func() error { return exec.Command("mountpoint", "-q", dir).Run() })
+	return server.Process
 }
 
 // installWithShares is installPackage with the shares /mnt/test/nfs and /mnt/test/smb.
@@ -66,6 +69,28 @@ func TestBackupsOnShares(t *testing.T) {
 	m.run("umount -l /mnt/nas; rm /etc/fstab; systemctl restart sotto")
 	m.await("sotto ctl backups | grep ^kms", "none of this installation's backups")
 	m.run(isEmpty + "; sotto backup --accept-destination /mnt/nas/sotto; sotto restore --verify --kit /root/kit")
+}
+
+func TestShareThatDoesNotRespond(t *testing.T) {
+	deb, shared := findArtifact(t, runtime.GOARCH+".deb", "systemd-nspawn", "nsenter"), t.TempDir()
+	run(t, "cp", deb, shared)
+	server := mountShare(t, shared+"/nfs", likeNFS)
+	m := bootMachine(t, shared, nil)
+	m.addHostName()
+	m.run("mkdir /nas; mount --bind /mnt/test/nfs /nas") // there, the units need an override
+	m.run("apt-get -y install /mnt/test/*.deb; sotto setup " + email + " --backup-to /nas/sotto > /root/kit")
+
+	must.Succeed(t, server.Signal(syscall.SIGSTOP))
+	defer func() { _ = server.Signal(syscall.SIGCONT) }()
+	const stalled = "does not respond"
+	m.await("timeout 60 sotto doctor || true", stalled)
+	m.run("timeout 120 systemctl restart sotto")
+	m.expectFailure("timeout 60 sotto backup", stalled)
+	awaitAdmin(t, "/readyz", "fault backup_missing", stalled)
+
+	must.Succeed(t, server.Signal(syscall.SIGCONT))
+	m.await("sotto ctl backups | grep -c respond || true", "0")
+	m.run("systemctl restart sotto; sotto backup")
 }
 
 // In release bf7ea736 each service writes as its own user. That works on a local disk, and on a share whose

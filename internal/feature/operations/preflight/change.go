@@ -14,6 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
 // NewChangeCheck returns the check of the ports, directories and programs that another configuration
@@ -35,7 +36,9 @@ func NewChangeCheck(running config.Config, dir string) func(config.Config) []con
 		}
 		for _, to := range next.Backup.To {
 			if filepath.IsAbs(to) && !slices.Contains(running.Backup.To, to) {
-				p.check(func() error { return checkNewBackupDirectory(to, dir) }, "backup.to")
+				p.check(func() error {
+					return mount.Await(to, mount.ShortWait, func() error { return checkNewBackupDirectory(to, dir) })
+				}, "backup.to")
 			}
 		}
 		if len(next.Streaming.Destinations) > len(running.Streaming.Destinations) {
@@ -72,13 +75,13 @@ func checkNewBackupDirectory(to, dataDir string) error {
 			}
 		}
 	}
-	var mount unix.Statfs_t
-	switch err := unix.Statfs(to+"/", &mount); {
+	var stat unix.Statfs_t
+	switch err := unix.Statfs(to+"/", &stat); {
 	case err != nil:
 		return fmt.Errorf("%s: %w", to, err)
 	case !datadir.IsSeparated(dataDir):
 		return checkWritable(to)
-	case mount.Flags&unix.ST_RDONLY != 0: // otherwise root creates the subdirectories
+	case stat.Flags&unix.ST_RDONLY != 0: // otherwise root creates the subdirectories
 		return fmt.Errorf("%s is read-only for the appliance; if it is new, run `systemctl restart sotto` first", to)
 	}
 	return nil

@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
 // Test is the check of a feature. Its error is reported under the first key, and it does not run if one of
@@ -110,7 +111,12 @@ func (p preflight) checkDirectories() {
 		p.check(func() error { return checkWritable(datadir.Recordings(p.dir, p.cfg.Recording.Directory)) }, "recording.directory", "server.data_dir")
 	}
 	for _, to := range p.cfg.Backup.To {
-		if _, err := os.Stat(to); err != nil && filepath.IsAbs(to) {
+		if !filepath.IsAbs(to) {
+			continue
+		}
+		if err := mount.Probe(to, mount.ShortWait); err != nil {
+			p.warn("backup.to", "%v; check the share's server and the network", err)
+		} else if _, err := os.Stat(to); err != nil {
 			p.warn("backup.to", "%v; backups fail until this directory exists; under systemd, one outside /var/backups, /srv and /mnt then needs a restart", err)
 		}
 	}

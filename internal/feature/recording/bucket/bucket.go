@@ -86,6 +86,9 @@ func (b *Bucket) Upload(ctx context.Context, dir, source string) error {
 // Put copies one local file.
 func (b *Bucket) Put(ctx context.Context, dir, name, source string) error {
 	options := minio.PutObjectOptions{ContentType: "application/octet-stream", PartSize: partBytes, NumThreads: 1}
+	if info, err := os.Stat(source); err == nil {
+		options.DisableContentSha256 = info.Size() == 0 // over HTTP, a signed empty body would lack Content-Length
+	}
 	if _, err := b.Client.FPutObject(ctx, b.Bucket, path.Join(b.Prefix, dir, name), source, options); err != nil {
 		return fmt.Errorf("bucket: put %s/%s: %w", dir, name, err)
 	}
@@ -94,7 +97,7 @@ func (b *Bucket) Put(ctx context.Context, dir, name, source string) error {
 
 // PutBytes stores a file from memory.
 func (b *Bucket) PutBytes(ctx context.Context, dir, name string, content []byte) error {
-	options := minio.PutObjectOptions{ContentType: "application/octet-stream", DisableMultipart: true}
+	options := minio.PutObjectOptions{ContentType: "application/octet-stream", DisableMultipart: true, DisableContentSha256: len(content) == 0}
 	if _, err := b.Client.PutObject(ctx, b.Bucket, path.Join(b.Prefix, dir, name), bytes.NewReader(content), int64(len(content)), options); err != nil {
 		return fmt.Errorf("bucket: put %s/%s: %w", dir, name, err)
 	}
