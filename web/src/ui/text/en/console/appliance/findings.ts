@@ -75,6 +75,7 @@ const findings = [
   'the local copy of the {copy} cannot be used: it is damaged',
   'the local copy of the {copy} cannot be used: it is older than cluster.autonomy_hours, or the clock is wrong',
   'the local copy of the {copy} cannot be used: {phrase}',
+  "check the SIP gateway's disk and clock, and restore the link to its database, from which it renews the copy",
   'check the disk and the clock, and restore the link to the database, from which the node renews the copy',
   'store.database does not commit writes',
   'check PostgreSQL\'s synchronous standbys (pg_stat_replication), its disk and max_connections',

@@ -74,6 +74,7 @@ export default {
   'the local copy of the {copy} cannot be used: it is damaged': 'ローカルコピー（{copy}）が破損しています',
   'the local copy of the {copy} cannot be used: it is older than cluster.autonomy_hours, or the clock is wrong': 'ローカルコピー（{copy}）が cluster.autonomy_hours の期限を過ぎているか、時刻がずれています',
   'the local copy of the {copy} cannot be used: {phrase}': 'ローカルコピー（{copy}）を使用できません：{phrase}',
+  "check the SIP gateway's disk and clock, and restore the link to its database, from which it renews the copy": 'SIP ゲートウェイのディスクと時刻を確認し、データベースへの接続を復旧してください。接続が戻るとコピーは更新されます',
   'check the disk and the clock, and restore the link to the database, from which the node renews the copy': 'ディスクと時刻を確認し、データベースへの接続を復旧してください。接続が戻ると、コピーは自動的に更新されます',
   'store.database does not commit writes': 'store.database が書き込みをコミットしません',
   'check PostgreSQL\'s synchronous standbys (pg_stat_replication), its disk and max_connections': 'PostgreSQL の同期スタンバイ（pg_stat_replication）、ディスク、max_connections を確認してください',
