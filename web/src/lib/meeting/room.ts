@@ -46,6 +46,8 @@ export interface RoomHooks {
   role(role: Role): void;
   linksReset?(): void;
   accessEnded?(): void;
+  /** Reports whether the identity service has ended this browser's sign-in. */
+  isRevoked?(): boolean;
 }
 
 /** For who reads the state instead. */
@@ -108,6 +110,7 @@ export class Room {
   private inVain = 0; // seats since there was sound and picture
   private readonly counts = { offers: 0, resumes: 0, rejoins: 0 };
   private resumeGrace: ReturnType<typeof setTimeout> | undefined;
+  private accountRejoin = -1; // the value of `stay` while a signed-in participant rejoins
   private stay = 0; // counts up when a stay ends, so that what is late for it is noticed
 
   constructor(store: Store<State, Action>, publishing: Publishing, sinks: AudioSinks, entry: RoomOptions, hooks: RoomHooks) {
@@ -192,6 +195,8 @@ export class Room {
     const stay = this.stay;
     const { room, name } = this.store.get();
     const token = await this.entry.token(room, name);
+    // A revocation that the lost session has missed must not turn its participant into a guest.
+    if (stay === this.accountRejoin && stay === this.stay && this.hooks.isRevoked?.()) this.over('removed', 'signed-out');
     if (stay === this.stay) this.publishing.applyToken(token);
     const [publish, capability] = await Promise.all([this.publishing.publications(), findCapability()]);
     if (stay !== this.stay) throw new Failure('interrupted');
@@ -643,6 +648,7 @@ export class Room {
   async rejoin(waitMs: number): Promise<void> {
     const stay = ++this.stay;
     const { link, media, people, me } = this.store.get();
+    if (people.some((p) => p.id === me && p.domain)) this.accountRejoin = stay;
     if (link === 'closing') this.signaling?.close();
     else this.signaling?.leave(); // or the others have the old seat beside the new one until it expires
     this.tearDown();

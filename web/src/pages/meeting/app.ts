@@ -104,6 +104,7 @@ export class App {
       raised: (name) => this.notice(t('notice.hand', { name })),
       role: (role) => this.notice(t(roleNotice[role])),
       accessEnded: () => void this.account.do.devices().catch(() => undefined), // a refused request carries out a sign-out or a wipe
+      isRevoked: () => this.account.state.ended === 'revoked',
       linksReset: () => this.meetings.noteLinksReset(),
       recordingOver: (ended) => this.recorder.noteEnded(ended),
       mutedByHost: (source) => this.notice(t(mutedNotice[source]), 'warn'),
