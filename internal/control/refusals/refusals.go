@@ -49,6 +49,9 @@ func Wrap(next http.Handler, entries *activity.Log, log *slog.Logger) http.Handl
 		}
 		recorder := &statusWriter{ResponseWriter: w}
 		next.ServeHTTP(recorder, r)
+		if w.Header().Get("DPoP-Nonce") != "" { // without the database, every signed-in request gets this challenge
+			return
+		}
 		if recorder.status == http.StatusUnauthorized || recorder.status == http.StatusForbidden {
 			Record(entries, "call", path+": "+http.StatusText(recorder.status), r.RemoteAddr)
 		}
