@@ -9,7 +9,6 @@ import { until } from './lab.mjs'
 
 export const deskTone = 620
 export const microphoneTone = 1000
-const controlPort = 4445
 const rate = 8000
 
 /** Returns a WAV file for Chromium's fake microphone. The tone pulses, so that noise suppression passes it. */
@@ -45,17 +44,22 @@ export class DeskPhone {
   #events = []
   #child
   #socket
+  #controlPort
+
+  constructor(controlPort = 4445) {
+    this.#controlPort = controlPort
+  }
 
   async start(account, port = 0) {
     writeFileSync(join(this.#dir, 'accounts'), `${account}\n`)
     writeFileSync(join(this.#dir, 'config'), [
       `sip_listen 198.18.0.1:${port}`, 'net_interface 198.18.0.1', 'dns_server 127.0.0.1:9', `audio_source ausine,${deskTone}`, 'audio_player aubridge,nil',
-      'audio_alert aubridge,alert', 'ausrc_srate 48000', 'ausrc_channels 2', `snd_path ${this.#dir}`, `ctrl_tcp_listen 127.0.0.1:${controlPort}`,
+      'audio_alert aubridge,alert', 'ausrc_srate 48000', 'ausrc_channels 2', `snd_path ${this.#dir}`, `ctrl_tcp_listen 127.0.0.1:${this.#controlPort}`,
       'module_path /usr/lib/baresip/modules', ...['g711', 'ausine', 'aubridge', 'sndfile'].map((name) => `module ${name}.so`),
       ...['account', 'menu', 'ctrl_tcp'].map((name) => `module_app ${name}.so`), '',
     ].join('\n'))
     this.#child = spawn('baresip', ['-f', this.#dir, '-4'], { stdio: 'ignore' })
-    await until('the desk phone runs', () => once(this.#socket = createConnection(controlPort, '127.0.0.1'), 'connect'))
+    await until('the desk phone runs', () => once(this.#socket = createConnection(this.#controlPort, '127.0.0.1'), 'connect'))
     let pending = ''
     this.#socket.setEncoding('latin1').on('data', (data) => {
       pending += data

@@ -48,7 +48,7 @@ export const suites = {
     'unread.test.mjs',
     'workday.test.mjs',
   ],
-  cluster: ['caddy.test.mjs', 'cluster.test.mjs', 'edge.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs'],
+  cluster: ['caddy.test.mjs', 'cluster.test.mjs', 'edge.test.mjs', 'failover.test.mjs', 'sites.test.mjs', 'upgrade.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
   compat: ['compat.test.mjs'],
   console: [
@@ -115,7 +115,7 @@ export const suites = {
     'telephone.test.mjs',
   ],
   // make timing
-  timing: ['whiteboard-timing.test.mjs', 'longhistory.test.mjs', 'calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs', 'captions.test.mjs'],
+  timing: ['sites.test.mjs', 'whiteboard-timing.test.mjs', 'longhistory.test.mjs', 'calls.test.mjs', 'sidebar.test.mjs', 'player.test.mjs', 'hold.test.mjs', 'impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs', 'captions.test.mjs'],
 }
 
 /** Whether the comma-separated list in SOTTO_SUITE has the suite. `make test-all` selects all but race and timing at once. */
@@ -132,7 +132,7 @@ export const exclusive = [
   'meeting.test.mjs', 'layers.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs', 'devices.test.mjs', 'largegroup.test.mjs', 'secrecy.test.mjs',
   'cluster.test.mjs', 'edge.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs', 'handover.test.mjs', 'captions-cluster.test.mjs', 'dialpad-cluster.test.mjs',
   'codecs.test.mjs', 'svc.test.mjs', 'effects.test.mjs', 'engines.test.mjs', 'poornetwork.test.mjs', 'speaker.test.mjs', 'oldbrowsers.test.mjs',
-  'encoders.test.mjs', 'together.test.mjs', 'video.test.mjs', 'roomsystem.test.mjs', 'assistant.test.mjs', 'dtx.test.mjs',
+  'encoders.test.mjs', 'together.test.mjs', 'video.test.mjs', 'roomsystem.test.mjs', 'assistant.test.mjs', 'dtx.test.mjs', 'sites.test.mjs',
 ]
 
 /** The files in which `chromium()` starts the full browser instead of the headless shell, for its passkeys, policies, codecs and the like. */

@@ -59,6 +59,7 @@ func (p *PeerServices) WatchSiteLink(ctx context.Context, isCutOff func() bool, 
 		peer := p.awaitOtherSite(ctx, func() bool { return isCutOff() || follower.IsCutOff() })
 		p.site.isCutOff.Store(false)
 		if peer != nil {
+			p.member.log.Info("asking another site for revocations", "node", peer.ID)
 			p.links.CloseIdle(peer.ID)
 			p.site.returned.Store(peer)
 			own.evictClients()

@@ -7,6 +7,7 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -48,6 +49,9 @@ func run(binary, config string, services bool) (err error) {
 	cfg := lab.Config{Cluster: true, Binary: binary, Nodes: 3, Namespaces: true, NoBalancer: true, Services: services, TOML: config}
 	if os.Getenv("RIG_PAIR") == "true" { // two nodes, and the database on a third machine
 		cfg.Nodes, cfg.Standby = 2, true
+	}
+	if branch := os.Getenv("RIG_BRANCH"); branch != "" { // further TOML for the last node
+		cfg.Node = map[int]lab.NodeConfig{cfg.Nodes - 1: {TOML: branch}}
 	}
 	cluster, err := lab.Launch(ctx, cfg)
 	if err != nil {
@@ -109,6 +113,18 @@ func (r rig) execute(req request) (any, error) {
 		return nil, node.PowerOff()
 	case "start":
 		return nil, errors.Join(node.Start(ctx), r.lab.WaitForMembers(ctx, r.lab.Nodes...))
+	case "add-gateway": // from the node's next start, with its data on the cluster's database server
+		database, err := r.lab.Database.Create(ctx, "sip")
+		if err != nil {
+			return nil, err
+		}
+		return nil, node.Configure(fmt.Sprintf("sip = {enabled = true, database = %q, secret_key = %q}", database, rand.Text()+rand.Text()))
+	case "start-alone":
+		return nil, node.Start(ctx)
+	case "cut-site":
+		return nil, r.lab.CutSite(node)
+	case "heal-all":
+		return nil, r.lab.Heal()
 	case "stop-database":
 		r.lab.Database.Stop()
 		return nil, nil
