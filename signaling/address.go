@@ -233,7 +233,7 @@ func (r *Rooms) Find(ctx context.Context, code string) (string, error) {
 	if room != "" {
 		return room, nil
 	} else if r.getCopy().IsCutOff() { // the frontend counts only this answer as a guess
-		return "", none
+		return "", refuse(wire.NotFound, "this site is cut off, and knows no meeting with that code", "check the code, or try again later")
 	}
 	err := r.db.View(ctx, func(tx *store.Tx) error { return tx.One(roomOf, []any{code, store.Micros(time.Now())}, &room) })
 	if errors.Is(err, store.ErrNone) {

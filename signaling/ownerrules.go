@@ -37,6 +37,9 @@ type ownerRules struct {
 
 // readRevision returns a number that changes when a room may have been closed or got another owner.
 func (o *ownerRules) readRevision() int64 {
+	if o.room.svc.cfg.getRoomCopy().IsCutOff() { // so that the return of the link is a change
+		return -1
+	}
 	revision := o.room.svc.access.ownerRevision.Load()
 	if grants := o.room.svc.cfg.findGrants(); grants != nil {
 		revision += grants.GetRevision()

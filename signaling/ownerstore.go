@@ -89,6 +89,9 @@ type ownerStore struct{ svc *Service }
 // read returns the ownership without the members.
 func (s ownerStore) read(ctx context.Context, room string) (o ownership, err error) {
 	if c, ok := s.svc.cfg.getRoomCopy().Get(room); ok {
+		if c.Closure == reasonCanceled {
+			c.Closure = ""
+		}
 		return ownership{account: c.Owner, space: c.Space, closure: c.Closure}, nil
 	}
 	db, spaces := s.svc.access.findDatabase(), s.findSpaces()

@@ -187,7 +187,7 @@ func (r *Rooms) Close(ctx context.Context, room string) error {
 		return nil
 	}
 	if err := r.db.Update(ctx, func(tx *store.Tx) error {
-		_, err := tx.Exec(closeRoom, proper, store.Micros(time.Now()))
+		_, err := tx.Exec(closeWithReason, proper, store.Micros(time.Now()), reasonClosed)
 		return err
 	}); err != nil {
 		return fmt.Errorf("signaling: access closed rooms: %w", err)

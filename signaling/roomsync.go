@@ -16,9 +16,11 @@ import (
 
 const (
 	roomsPerRead = 50
+	// reasonCanceled stands for the empty closed_room.reason, which ends no running meeting.
+	reasonCanceled = "canceled"
 
 	recordColumns = ` SELECT r.room, COALESCE(d.lobby, 0), COALESCE(d.locked, 0), COALESCE(d.colleagues, ''), COALESCE(d.history, ''), COALESCE(d.barred, ''),
-		CASE WHEN c.room IS NULL THEN '' WHEN c.reason = '' THEN 'closed' ELSE c.reason END, COALESCE(e.policy, ''), COALESCE(e.zero_trust, 0),
+		CASE WHEN c.room IS NULL THEN '' WHEN c.reason = '' THEN '` + reasonCanceled + `' ELSE c.reason END, COALESCE(e.policy, ''), COALESCE(e.zero_trust, 0),
 		COALESCE(o.guarded, 0), COALESCE(o.organization, ''), COALESCE(o.application, ''), COALESCE(s.account, a.owner, ''), COALESCE(a.space, ''),
 		COALESCE(a.links, 0), COALESCE(a.first_epoch, 0), COALESCE(a.last_epoch, 0), COALESCE(a.phase, 0), COALESCE(a.ends_ms, 0),
 		COALESCE(k.code, ''), COALESCE(k.expires, 0), COALESCE(p.account, ''), s.room IS NOT NULL
@@ -36,8 +38,7 @@ var (
 
 	mergeOwnership = Domain.Query(`INSERT INTO room_access (room, owner, space, unlisted) VALUES (?, ?, ?, ?)
 		ON CONFLICT (room) DO UPDATE SET owner = excluded.owner, space = excluded.space, unlisted = excluded.unlisted`)
-	mergeClosure = Domain.Query(`INSERT INTO closed_room (room, closed, reason) VALUES (?, ?, 'closed') ON CONFLICT (room) DO NOTHING`)
-	mergeCode    = Domain.Query(`INSERT INTO room_code (code, room, expires) VALUES (?, ?, ?) ON CONFLICT DO NOTHING`)
+	mergeCode = Domain.Query(`INSERT INTO room_code (code, room, expires) VALUES (?, ?, ?) ON CONFLICT DO NOTHING`)
 )
 
 // roomSync implements roomcopy.Database.
@@ -149,7 +150,7 @@ func (s roomSync) MergeRoom(ctx context.Context, e roomcopy.Entry) error {
 		executeIf(site.Owner != base.Owner && cmp.Or(stored.Owner, stored.Space) == "", mergeOwnership, e.Room, site.Owner, site.Space, site.Unlisted)
 		executeIf(site.Links > stored.Links, upsertLinks, e.Room, site.Links)
 		executeIf(site.FirstEpoch > stored.FirstEpoch || stored.LastEpoch == 0, upsertMeeting, e.Room, site.FirstEpoch, site.LastEpoch, site.Phase, site.EndsAtMs)
-		executeIf(site.Closure != base.Closure, mergeClosure, e.Room, store.Micros(time.Now()))
+		executeIf(site.Closure != base.Closure, closeWithReason, e.Room, store.Micros(time.Now()), reasonClosed)
 		executeIf(site.CodeExpires != base.CodeExpires, mergeCode, site.Code, e.Room, site.CodeExpires)
 		executeIf(site.Code == stored.Code && site.CodeExpires > stored.CodeExpires, extend, site.CodeExpires, e.Room)
 		return err

@@ -147,7 +147,7 @@ func describeDatabase(database *store.Monitor) []string {
 	if database.Available() {
 		return nil
 	}
-	return []string{"database: unavailable; running meetings continue, new ones are refused"}
+	return []string{"database: unavailable; running meetings continue, new ones are refused, except at a cut-off site with autonomy"}
 }
 
 func exposeDatabase(database *store.Monitor, metrics *obs.Metrics) {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -172,7 +173,14 @@ func TestCutOffSiteStartsMeetings(t *testing.T) {
 	}
 	expectRefusal(unknown, branch[1], wire.Unavailable)
 
+	ctl(t, center, "conferences", "close", known.Room)
 	must.Succeed(t, cluster.Heal())
+	must.Eventually(t, func() error {
+		if !strings.Contains(branch[1].Log(), "ending a meeting whose room is closed") {
+			return errors.New("the meeting in the closed room goes on")
+		}
+		return nil
+	})
 	for _, n := range branch {
 		waitForReadiness(t, n, http.StatusOK, "")
 	}
