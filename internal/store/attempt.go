@@ -21,11 +21,12 @@ const (
 	loadTx
 	dumpTx
 	migrationTx
-	probeTx // uses a reserved connection
-	checkTx // for a rewind
+	probeTx   // of a WriteProbe; never waits for the pool
+	monitorTx // uses the connection of the Monitor
+	checkTx   // for a rewind
 )
 
-func (k txKind) isReadOnly() bool { return k == readTx || k == dumpTx }
+func (k txKind) isReadOnly() bool { return k == readTx || k == dumpTx || k == monitorTx }
 
 const (
 	// idleTimeout is how long the row locks of a lost or frozen process last.
@@ -50,6 +51,8 @@ type attempt struct {
 	kind    txKind
 	blocked bool // the previous attempt timed out on a lock
 	slow    bool // an earlier attempt may have exceeded idleTimeout
+
+	autocommit bool // its queries need no enclosing transaction
 
 	heartbeat bool   // the commit is counted even if nothing has changed
 	count     string // the statement that counts the commit, or ""

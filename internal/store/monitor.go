@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/store/outage"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // ErrUnavailable means that a Monitor refused or interrupted a call because the database is down,
@@ -15,6 +16,8 @@ var ErrUnavailable = outage.ErrUnavailable
 
 const (
 	probeInterval = 500 * time.Millisecond
+	// probeSlack lets a poll at the same interval stand in for the probes.
+	probeSlack = 50 * time.Millisecond
 	// outageAfter is how long probes must fail, or one must hang, before the database counts as down.
 	outageAfter = 1500 * time.Millisecond
 	// recoveryTimeout bounds a probe during an outage. It allows for connection attempts to several
@@ -46,7 +49,8 @@ func NewMonitor(s *Store) *Monitor {
 	return m
 }
 
-// Run probes a PostgreSQL database until the context ends. A local file is not probed.
+// Run probes a PostgreSQL database whenever nothing else has had an answer from it, until the context ends.
+// A local file is not probed.
 func (m *Monitor) Run(ctx context.Context) error {
 	postgres, ok := m.store.engine.(*postgresEngine)
 	if !ok || !m.store.deferral.Wait(ctx) {
@@ -54,15 +58,13 @@ func (m *Monitor) Run(ctx context.Context) error {
 		return nil
 	}
 	m.setAvailable(true)
-	postgres.openReservedConns(ctx)
-	tick := time.NewTicker(probeInterval)
-	defer tick.Stop()
-	for answeredAt := time.Now(); ; {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return nil
+	_ = m.queryServer(ctx, recoveryTimeout) // opens the connection; the probes report a failure
+	for answeredAt, due := time.Now(), time.Now(); run.Sleep(ctx, time.Until(due)); {
+		if last := postgres.answeredAt.Load(); last != nil && last.After(answeredAt) && m.Available() {
+			answeredAt, due = *last, last.Add(probeInterval+probeSlack)
+			continue
 		}
+		due = time.Now().Add(probeInterval)
 		switch err := m.probe(ctx, postgres.connector); {
 		case ctx.Err() != nil:
 		case err == nil:
@@ -70,10 +72,17 @@ func (m *Monitor) Run(ctx context.Context) error {
 				m.store.cfg.Log.Info("database available again", "after", time.Since(answeredAt).Round(time.Second))
 			}
 			answeredAt = time.Now()
-		case time.Since(answeredAt) >= outageAfter && m.setAvailable(false):
+		case time.Since(answeredAt) >= outageAfter && !postgres.hasAnsweredWithin(outageAfter) && m.setAvailable(false):
 			m.store.cfg.Log.Warn("database unavailable: running meetings continue, other requests are refused", "err", err)
 		}
 	}
+	return nil
+}
+
+// hasAnsweredWithin keeps the loss of the Monitor's idle connection from counting as an outage.
+func (e *postgresEngine) hasAnsweredWithin(d time.Duration) bool {
+	age, ok := e.answeredAt.getAge()
+	return ok && age < d
 }
 
 // probe runs a query. During an outage, it starts over as soon as the server accepts a new connection.
@@ -97,7 +106,7 @@ func (m *Monitor) probe(ctx context.Context, c *connector) error {
 func (m *Monitor) queryServer(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return m.store.engine.transact(ctx, &attempt{kind: probeTx}, func(tx *Tx) error { return tx.One(probe, nil, new(int64)) })
+	return m.store.engine.transact(ctx, &attempt{kind: monitorTx, autocommit: true}, func(tx *Tx) error { return tx.One(probe, nil, new(int64)) })
 }
 
 // setAvailable reports whether the state has changed.

@@ -38,6 +38,11 @@ type postgresEngine struct {
 	connector *connector
 	db        *sql.DB
 	reserved  *sql.DB
+	// monitored keeps one connection open. On an overloaded machine, authentication alone can take longer
+	// than a Monitor allows for a probe.
+	monitored  *sql.DB
+	sharing    *connSharing
+	answeredAt instant // when the last successful attempt ended
 	// lockWaiters is a semaphore for the attempts that follow a lock timeout. It keeps the writers
 	// of one blocked row from occupying the pool.
 	lockWaiters chan struct{}
@@ -65,9 +70,11 @@ func newPostgres(s *Store) (*postgresEngine, error) {
 		return nil, fmt.Errorf("connection string for PostgreSQL on %s has no sslmode: use sslmode=verify-full, or sslmode=disable on a trusted network", host)
 	}
 	cfg.OnNotice = notReplicated
-	e := &postgresEngine{counts: &s.counts, rewinds: &s.rewinds, lockWaiters: make(chan struct{}, max(1, s.cfg.Connections/4))}
+	e := &postgresEngine{counts: &s.counts, rewinds: &s.rewinds, sharing: newConnSharing(), lockWaiters: make(chan struct{}, max(1, s.cfg.Connections/4))}
 	s.engine, e.deferral, e.connector = e, s.deferral, newConnector(cfg)
-	e.db, e.reserved = sql.OpenDB(e.connector), sql.OpenDB(e.connector)
+	e.db, e.reserved, e.monitored = sql.OpenDB(e.connector), sql.OpenDB(e.connector), sql.OpenDB(e.connector)
+	e.monitored.SetMaxOpenConns(1)
+	e.reserved.SetConnMaxIdleTime(2 * checkInterval)
 	e.reserved.SetMaxOpenConns(reservedConnections)
 	e.db.SetMaxOpenConns(s.cfg.Connections)
 	e.db.SetMaxIdleConns(s.cfg.Connections)
@@ -154,7 +161,11 @@ func (e *postgresEngine) transact(ctx context.Context, a *attempt, f func(*Tx) e
 			return ctx.Err()
 		}
 	}
-	conn, err := e.acquireConn(ctx, a.kind)
+	hasTurn := a.kind != monitorTx && e.sharing.takeTurn(a.getTurnWait())
+	if hasTurn {
+		defer e.sharing.endTurn()
+	}
+	conn, err := e.acquireConn(ctx, e.choosePool(a.kind, hasTurn))
 	if err != nil {
 		return err
 	}
@@ -169,6 +180,9 @@ func (e *postgresEngine) transact(ctx context.Context, a *attempt, f func(*Tx) e
 		// A connection to a pooler outlasts the restart that makes its server a standby.
 		_ = conn.Raw(func(any) error { return driver.ErrBadConn }) // discards it
 		e.closeIdleConns()
+	}
+	if err == nil && (!a.autocommit || a.progress.Load()) { // without a query, nothing was sent
+		e.answeredAt.setNow()
 	}
 	if err == nil || !errors.Is(context.Cause(ctx), errNoResponse) {
 		return err
@@ -185,11 +199,18 @@ func connectDeadline(cfg *pgconfig.Config) time.Time {
 	return time.Now().Add(2*checkInterval + cfg.ConnectTimeout*time.Duration(1+len(cfg.Fallbacks)))
 }
 
-func (e *postgresEngine) acquireConn(ctx context.Context, kind txKind) (*sql.Conn, error) {
-	pool := e.db
-	if kind == probeTx {
-		pool = e.reserved
+// choosePool lets a write probe borrow a connection from a quiet store.
+func (e *postgresEngine) choosePool(kind txKind, hasTurn bool) *sql.DB {
+	switch {
+	case kind == monitorTx:
+		return e.monitored
+	case kind == probeTx && (!hasTurn || e.db.Stats().InUse > 0):
+		return e.reserved
 	}
+	return e.db
+}
+
+func (e *postgresEngine) acquireConn(ctx context.Context, pool *sql.DB) (*sql.Conn, error) {
 	bounded, cancel := context.WithDeadline(ctx, connectDeadline(e.connector.cfg))
 	defer cancel()
 	conn, err := pool.Conn(bounded)
@@ -203,18 +224,6 @@ func (e *postgresEngine) acquireConn(ctx context.Context, kind txKind) (*sql.Con
 	return nil, lost{err}
 }
 
-// openReservedConns fills the reserved pool. On an overloaded machine, authentication alone can take
-// longer than a Monitor allows for a probe.
-func (e *postgresEngine) openReservedConns(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
-	defer cancel()
-	for range reservedConnections {
-		if conn, err := e.reserved.Conn(ctx); err == nil { // the probes report a failure
-			defer conn.Close() // held until all are open
-		}
-	}
-}
-
 // closeIdleConns saves the next attempts a timeout on each connection to a silent server.
 func (e *postgresEngine) closeIdleConns() {
 	e.db.SetMaxIdleConns(0)
@@ -222,6 +231,9 @@ func (e *postgresEngine) closeIdleConns() {
 }
 
 func (e *postgresEngine) runTransaction(ctx context.Context, conn *sql.Conn, a *attempt, f func(*Tx) error) error {
+	if a.autocommit && a.kind != checkTx && !e.connector.pooled {
+		return e.runAutocommit(ctx, conn, a, f)
+	}
 	tx, err := conn.BeginTx(ctx, nil)
 	if err != nil {
 		return lost{err}
@@ -252,6 +264,11 @@ func (e *postgresEngine) runTransaction(ctx context.Context, conn *sql.Conn, a *
 	if a.kind != probeTx && a.kind != checkTx {
 		e.counts.commits.Add(1)
 	}
+	return checkReplicated(conn)
+}
+
+// checkReplicated fails if the last commit on a connection did not wait for the standbys.
+func checkReplicated(conn *sql.Conn) error {
 	return conn.Raw(func(dc any) error {
 		data := dc.(postgresConn).Conn.Conn().PgConn().CustomData()
 		if data[unreplicated] != nil {
@@ -326,5 +343,5 @@ func (e *postgresEngine) verdict(err error) verdict {
 
 func (e *postgresEngine) close() error {
 	e.closed.Store(true)
-	return errors.Join(e.db.Close(), e.reserved.Close())
+	return errors.Join(e.db.Close(), e.reserved.Close(), e.monitored.Close())
 }

@@ -72,3 +72,39 @@ func (e *postgresEngine) checkServer(ctx context.Context, conn *sql.Conn, a *att
 	}
 	return err
 }
+
+// countIfCurrent counts a commit, unless the epoch has changed or a lane is behind.
+var countIfCurrent = plain(`INSERT INTO store_lane SELECT $1::bigint, $2::bigint, 1, $3::bigint
+	WHERE (SELECT max(epoch) FROM store_epoch) = $4 AND NOT EXISTS (
+		SELECT FROM unnest($5::bigint[], $6::bigint[]) AS known (lane, commits)
+		WHERE known.commits > coalesce((SELECT commits FROM store_lane WHERE writer = $1 AND lane = known.lane), 0))` + countCommit)
+
+// writeHeartbeat checks for a rewind and counts a commit. One statement does both if all is as expected.
+func (d *rewindDetector) writeHeartbeat(ctx context.Context, e engine) error {
+	d.mu.Lock()
+	epoch := d.current.epoch
+	var lanes, counts []int64
+	for lane, commits := range d.known.Databases[d.current.first].Commits {
+		lanes, counts = append(lanes, lane), append(counts, commits)
+	}
+	d.mu.Unlock()
+	var lane, commits int64
+	select {
+	case lane = <-d.lanes:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	err := e.transact(ctx, &attempt{kind: probeTx, autocommit: true}, func(tx *Tx) error {
+		return tx.One(countIfCurrent, []any{d.writer, lane, Micros(time.Now()), epoch, lanes, counts}, &commits)
+	})
+	if err == nil {
+		d.recordCommit(epoch, lane, commits)
+		d.mu.Lock()
+		d.adopt(d.current) // notes a promotion
+		d.mu.Unlock()
+	}
+	if d.lanes <- lane; !errors.Is(err, ErrNone) {
+		return err
+	}
+	return d.check(func(f func(*Tx) error) error { return e.transact(ctx, &attempt{kind: probeTx, heartbeat: true}, f) })
+}

@@ -168,13 +168,13 @@ func (s *Store) View(ctx context.Context, f func(*Tx) error) error {
 
 // retryTransaction adapts the timeouts of each attempt to the failure of the previous one.
 func (s *Store) retryTransaction(ctx context.Context, kind txKind, f func(*Tx) error) error {
-	a := &attempt{kind: kind}
+	a := &attempt{kind: kind, autocommit: kind == readTx && ctx.Value(snapshotKey{}) != nil}
 	return s.retry(ctx, func() error {
 		began := time.Now()
 		err := s.engine.transact(ctx, a, f)
 		if err != nil {
 			v := s.engine.verdict(err)
-			a = &attempt{kind: kind, blocked: v == blocked, slow: a.slow || v == unreachable && a.backend.Load() != 0 && time.Since(began) >= idleTimeout}
+			a = &attempt{kind: kind, autocommit: a.autocommit, blocked: v == blocked, slow: a.slow || v == unreachable && a.backend.Load() != 0 && time.Since(began) >= idleTimeout}
 		}
 		return err
 	})

@@ -191,8 +191,11 @@ func TestWritesAreNotConfirmedWithoutStandby(t *testing.T) {
 	s := storetest.Open(t, primary.DSN("postgres"), ledger)
 	probe, tasks := store.NewWriteProbe(s), run.NewGroup(t.Context())
 	tasks.Go("probe", probe.Run)
+	counting := store.NewWriteProbe(startRewindNode(t, primary.DSN("postgres")).Store)
+	tasks.Go("counting probe", counting.Run)
 	t.Cleanup(func() { _ = tasks.Stop() })
 	standby.Stop()
+	must.WaitFor(t, "the counting probe to fail", func() bool { return counting.Ready() != nil })
 	must.WaitFor(t, "the probe to fail", func() bool { return errors.Is(probe.Ready(), store.ErrNotWritable) })
 	for range 2 { // the repetition finds the key, which only the primary has
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
@@ -203,4 +206,5 @@ func TestWritesAreNotConfirmedWithoutStandby(t *testing.T) {
 	}
 	must.Succeed(t, standby.Start())
 	must.Eventually(t, probe.Ready)
+	must.Eventually(t, counting.Ready)
 }

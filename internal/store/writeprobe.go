@@ -22,7 +22,7 @@ const (
 
 var deleteKey = own.Query(`DELETE FROM idempotency WHERE scope = ? AND key = ?`)
 
-// WriteProbe checks that PostgreSQL commits writes, also on its synchronous standbys. It uses a
+// WriteProbe checks that PostgreSQL commits writes, also on its synchronous standbys. It has a
 // reserved connection and a row of its own, so a busy pool or a locked row does not fail it.
 type WriteProbe struct {
 	store    *Store
@@ -55,9 +55,7 @@ func (p *WriteProbe) commitWrite(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, writeProbeTimeout)
 	defer cancel()
 	if d := p.store.rewinds.Load(); d != nil {
-		return d.check(func(f func(*Tx) error) error {
-			return p.store.engine.transact(ctx, &attempt{kind: probeTx, heartbeat: true}, f)
-		})
+		return d.writeHeartbeat(ctx, p.store.engine)
 	}
 	return p.store.engine.transact(ctx, &attempt{kind: probeTx}, func(tx *Tx) error {
 		key := rand.Text()

@@ -25,6 +25,8 @@ type Marker struct {
 	Store store.Config
 	// Deferral, from [Marker.Defer], takes the steps of Open and OpenStore. It may be nil.
 	Deferral *store.Deferral
+	// Running is the process's open store, which saves Check a connection. It may be nil.
+	Running *store.Store
 }
 
 // locate returns another name for each engine, because a change of the engine is no loss. No name matches

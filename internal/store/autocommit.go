@@ -1,0 +1,44 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+)
+
+type snapshotKey struct{}
+
+// WithoutSnapshot returns a context for a [Store.View] whose queries need not see the same state, as in a
+// poll. PostgreSQL then runs only those queries, without the four statements and two round trips of a
+// transaction. Behind a pooler it has no effect, because only a transaction stays on a known server.
+func WithoutSnapshot(ctx context.Context) context.Context {
+	return context.WithValue(ctx, snapshotKey{}, true)
+}
+
+// autocommitStatements runs each query as a transaction of its own.
+type autocommitStatements struct {
+	conn    *sql.Conn
+	attempt *attempt
+}
+
+func (autocommitStatements) exec(context.Context, Query, []any) (sql.Result, error) {
+	return nil, errors.New("store: write in a read-only transaction")
+}
+
+func (s autocommitStatements) query(ctx context.Context, q Query, args []any) (*sql.Rows, error) {
+	defer s.attempt.progress.Store(true)
+	return s.conn.QueryContext(ctx, q.numbered, args...)
+}
+
+func (e *postgresEngine) runAutocommit(ctx context.Context, conn *sql.Conn, a *attempt, f func(*Tx) error) error {
+	if err := conn.Raw(func(dc any) error {
+		a.backend.Store(int64(dc.(postgresConn).Conn.Conn().PgConn().PID()))
+		return nil
+	}); err != nil {
+		return lost{err}
+	}
+	if err := f(&Tx{ctx: ctx, on: autocommitStatements{conn, a}, verdict: e.verdict}); err != nil {
+		return err
+	}
+	return checkReplicated(conn)
+}
