@@ -110,7 +110,8 @@ func (a *agent) run(ctx context.Context) error {
 		select {
 		case <-tick.C:
 			a.measureLoad()
-			if self := a.m.view.selfProcess(); announced.isOutdated(self, time.Now()) {
+			interval := computeLoadInterval(len(last), a.m.cfg.MaxRTT) - tickInterval/2 // the nearest tick
+			if self := a.m.view.selfProcess(); announced.isOutdated(self, time.Now(), interval) {
 				announced = announcement{self, time.Now()}
 				a.announce(time.Millisecond)
 			}

@@ -27,6 +27,8 @@ const (
 	// A placed meeting counts as rampSessions for rampTime, until gossip reports its real load.
 	rampSessions = 2
 	rampTime     = 3 * time.Second
+	// rampPerNode replaces rampTime in a large cluster, whose nodes announce their load less often.
+	rampPerNode = 300 * time.Millisecond
 	// loadSteps quantizes utilization, so that noise does not decide between idle nodes.
 	loadSteps = 10
 )
@@ -105,8 +107,8 @@ func (p *Placer) choose(room string, entry node.Info, members []node.Info) (node
 // addRecent returns a copy of members whose loads include the recently placed meetings, except for
 // an earlier placement of the given room.
 func (p *Placer) addRecent(room string, members []node.Info) []node.Info {
-	now := time.Now()
-	p.recent = slices.DeleteFunc(p.recent, func(r placed) bool { return r.room == room || now.Sub(r.at) >= rampTime })
+	now, ramp := time.Now(), max(rampTime, rampPerNode*time.Duration(len(members)))
+	p.recent = slices.DeleteFunc(p.recent, func(r placed) bool { return r.room == room || now.Sub(r.at) >= ramp })
 	counts := map[node.ID]int{}
 	for _, r := range p.recent {
 		counts[r.on]++
