@@ -122,10 +122,11 @@ func (o *ownerRules) enforce(ctx context.Context) {
 	last, readAt, revision := o.ownership, o.readAt, o.revision
 	r.mu.Unlock()
 	isCurrent := revision == o.readRevision() && time.Since(readAt) < renewalInterval
-	if isCurrent && last.space == "" && last.closure == "" && !(ownerStore{r.svc}).isSuspended(last) {
-		return
+	var refusal *wire.Error
+	if !isCurrent || last.closure != "" || (ownerStore{r.svc}).isSuspended(last) || !o.hasSameMembers(ctx, last) {
+		refusal = o.refresh(ctx)
 	}
-	switch refusal := o.refresh(ctx); {
+	switch {
 	case r.departed.Load():
 	case refusal != nil && refusal.Code == wire.RoomClosed:
 		o.endMeeting(ctx, refusal)
@@ -135,6 +136,17 @@ func (o *ownerRules) enforce(ctx context.Context) {
 			_ = moderation{room: r, host: sess}.changeRole(ctx, sess, wire.RoleHost) // repeated likewise
 		}
 	}
+}
+
+// hasSameMembers reports whether the room has no space, or one whose members are known to be unchanged.
+func (o *ownerRules) hasSameMembers(ctx context.Context, last ownership) bool {
+	if last.space == "" {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, sweepInterval)
+	defer cancel()
+	spaces := ownerStore{o.room.svc}.findSpaces()
+	return spaces != nil && spaces.HasMembers(ctx, last.space, last.members)
 }
 
 // listSubstituteHosts returns the moderators in a meeting that has no host, and whose organizer is no

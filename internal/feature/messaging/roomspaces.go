@@ -24,6 +24,7 @@ const rosterLifetime = 30 * time.Second
 type roomSpaces struct {
 	calendar.Announcements
 	database  spaces.Database
+	epochs    *spaces.EpochPoll
 	peers     *federation.Service // nil without federation
 	isForeign func(domain string) bool
 
@@ -38,10 +39,18 @@ type cachedRoster struct {
 }
 
 func newRoomSpaces(m *Messaging, peers *federation.Service) *roomSpaces {
-	return &roomSpaces{database: m.cfg.Database, peers: peers, rosters: map[string]cachedRoster{}, isForeign: func(domain string) bool {
+	epochs := spaces.NewEpochPoll(m.cfg.Database)
+	return &roomSpaces{database: m.cfg.Database, epochs: epochs, peers: peers, rosters: map[string]cachedRoster{}, isForeign: func(domain string) bool {
 		_, hosted := m.cfg.Accounts.Policy(domain)
 		return !hosted && domain != m.cfg.Settings.Identity.Domain
 	}}
+}
+
+func (s *roomSpaces) HasMembers(ctx context.Context, space string, members ownerlink.Members) bool {
+	s.mu.Lock()
+	cached := s.rosters[space]
+	s.mu.Unlock()
+	return time.Since(cached.readAt) < rosterLifetime && maps.Equal(members, cached.members) && s.epochs.HasEpoch(ctx, space, cached.version)
 }
 
 func (s *roomSpaces) ListMembers(ctx context.Context, space string) (ownerlink.Members, error) {

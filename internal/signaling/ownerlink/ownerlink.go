@@ -26,6 +26,9 @@ type Spaces interface {
 	// ListMembers returns the present members, and an empty map for an unknown space. It is cheap while
 	// they do not change. The caller must not modify the result.
 	ListMembers(ctx context.Context, space string) (Members, error)
+	// HasMembers reports whether a result of ListMembers was still right a moment ago. False may also mean
+	// that this is not known. The calls for all spaces share their reads of the database.
+	HasMembers(ctx context.Context, space string, members Members) bool
 	// FindAnnouncement returns the space in which a room's meeting is announced, or "".
 	FindAnnouncement(tx *store.Tx, room string) (string, error)
 	// MoveAnnouncement keeps a meeting in its space's calendar when it gets a new room.
