@@ -21,12 +21,14 @@ type Instances struct {
 	Sealed func()
 }
 
-const followInterval = 500 * time.Millisecond
+const followInterval = 750 * time.Millisecond
 
 var (
 	auditHead        = Domain.Query(`SELECT coalesce(max(seq), 0) FROM audit_head WHERE org = ?`)
 	revocationsAfter = Domain.Query(`SELECT event, object, resource FROM audit_row WHERE org = ? AND seq > ? AND outcome = 'done'
 		AND event IN ('member.remove', 'deletion.agree', 'consent.set', 'service.remove', 'root.seal') ORDER BY seq`)
+	selectPosition = Domain.Query(`SELECT (SELECT coalesce(max(seq), 0) FROM audit_head WHERE org = ?), version, keeper
+		FROM seal_root ORDER BY version DESC LIMIT 1`)
 )
 
 // follower applies the changes of other instances to a keyring.
@@ -48,11 +50,26 @@ func (f *follower) run(ctx context.Context) error {
 	for {
 		select {
 		case <-tick.C:
-			_ = f.catchUp(ctx) // the store logs an outage, and the next call resumes at the same record
+			if !f.isCurrent(ctx) {
+				_ = f.catchUp(ctx) // the store logs an outage, and the next call resumes at the same record
+			}
 		case <-ctx.Done():
 			return nil
 		}
 	}
+}
+
+// isCurrent reports, at the cost of one statement, whether catchUp would find nothing.
+func (f *follower) isCurrent(ctx context.Context) bool {
+	cfg := &f.ring.cfg
+	var seq int64
+	var root seal.Generation
+	err := cfg.Store.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
+		return tx.One(selectPosition, []any{cfg.Host}, &seq, &root.Version, &root.Keeper)
+	})
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return err == nil && seq == f.seq && root.Version == f.root.Version && root.Keeper == f.root.Keeper && store.GetEpoch(cfg.Store) == f.epoch
 }
 
 // catchUp applies everything that was committed since the last call. It does nothing on a nil follower.

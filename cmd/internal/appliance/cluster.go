@@ -44,7 +44,7 @@ func (a *Appliance) openCluster(ctx context.Context) (err error) {
 // openServiceLinks opens the state that the nodes of a cluster share, and then the links to the services.
 func (a *Appliance) openServiceLinks(ctx context.Context) (err error) {
 	if a.Cluster != nil {
-		if a.Peers, err = a.Cluster.OpenPeerServices(ctx, a.Settings.Store.Database); err != nil {
+		if a.Peers, err = a.Cluster.OpenPeerServices(ctx, a.Settings.Store.Database, a.Store); err != nil {
 			return err
 		}
 		defer func() { a.Add(a.Peers.Parts) }() // after the features have shared their services

@@ -51,7 +51,9 @@ func (a *installation) followSite() {
 }
 
 func (a *installation) startServicesAndBackups() error {
-	sets := backups.NewCoordinator(service.DescribeNode(a.Settings, a.Options.ConfigFile, a.DataDir, a.Options.Version), settings.StartUnits, a.Log)
+	node := service.DescribeNode(a.Settings, a.Options.ConfigFile, a.DataDir, a.Options.Version)
+	node.Core.Running = a.Store
+	sets := backups.NewCoordinator(node, settings.StartUnits, a.Log)
 	if err := a.announceToUnits(); err != nil {
 		return err
 	}

@@ -168,11 +168,14 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		writes := store.NewWriteProbe(database)
 		group.Go("write probe", writes.Run)
 		var loss supervisor.LossWatcher
+		marker.Running = database
 		loss.Start(group, marker, log)
 		ready = loss.Guard(writes.Ready)
 		group.Go("shared state", sharedstate.NewPurgeJob(database, log).Run)
 	}
-	if err := c.Backups.Start(group, backups.TargetOf(service.IdentityData(c.Data, c.Database)), c.Version, log); err != nil {
+	target := backups.TargetOf(service.IdentityData(c.Data, c.Database))
+	target.Running = database
+	if err := c.Backups.Start(group, target, c.Version, log); err != nil {
 		return err
 	}
 	return c.acceptClients(p, svc, channelServer, claim, ready)

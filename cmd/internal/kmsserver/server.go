@@ -157,6 +157,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	writes := store.NewWriteProbe(database)
 	group.Go("write probe", writes.Run)
 	var loss supervisor.LossWatcher
+	marker.Running = database
 	loss.Start(group, marker, log)
 	ready := loss.Guard(func() error { return errors.Join(writes.Ready(), keys.Ready(), users.Ready()) })
 	var peerRoots *x509.CertPool
@@ -247,7 +248,9 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err := p.ServeSocket(c.AccountsSocket, joins.AcceptLocal(group.Context(), approvals.WithSummary(keys, approvals.WithRewinds(database, accounts)))); err != nil {
 		return err
 	}
-	if err := c.Backups.Start(group, backups.TargetOf(service.KMSData(c.Data, c.Database)), c.Version, log); err != nil {
+	target := backups.TargetOf(service.KMSData(c.Data, c.Database))
+	target.Running = database
+	if err := c.Backups.Start(group, target, c.Version, log); err != nil {
 		return err
 	}
 	return c.acceptClients(group, server, keys, database, joins, log)

@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/internal/system/periodic"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -175,14 +176,7 @@ func (s *Grants) refreshCache(ctx context.Context, complete bool) error {
 
 // pollChanges learns of other nodes' changes from the database, so it needs no link to them.
 func (s *Grants) pollChanges(ctx context.Context) error {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
-	for failing := false; ; {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return nil
-		}
+	for failing := false; cadence.Await(ctx, pollInterval); {
 		err := s.refreshCache(ctx, false)
 		switch {
 		case err == nil && failing: // sessions may have been admitted unverified
@@ -192,6 +186,7 @@ func (s *Grants) pollChanges(ctx context.Context) error {
 		}
 		failing = err != nil
 	}
+	return nil
 }
 
 func (s *Grants) relayAccountChanges(ctx context.Context) error {

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -37,7 +38,8 @@ type sharedKeeper struct {
 	cfg      regular.Config
 	interval time.Duration
 	marker   lossmarker.Marker
-	follower *follower // as in route
+	follower *follower    // as in route
+	running  *store.Store // as in Target
 
 	db       *store.Store
 	self     string
@@ -72,7 +74,7 @@ func (k *sharedKeeper) run(ctx context.Context) error {
 }
 
 func (k *sharedKeeper) step(ctx context.Context) (err error) {
-	if k.db == nil {
+	if k.db = cmp.Or(k.db, k.running); k.db == nil {
 		if k.db, err = store.Open(ctx, store.Config{Database: k.cfg.Source.Store.Database, Domains: []*store.Domain{sharedstate.Domain}, Connections: 2}); err != nil {
 			return err
 		}
@@ -80,23 +82,33 @@ func (k *sharedKeeper) step(ctx context.Context) (err error) {
 	local, _ := regular.Read(k.cfg.Dir, k.cfg.Where) // zero until the first backup
 	var current lease
 	var missed int
-	if err := k.db.Update(ctx, func(tx *store.Tx) error {
+	var isTaken bool // by another node
+	read := func(tx *store.Tx) error {
 		current, missed = lease{}, 0
-		if _, err := sharedstate.Get(tx, k.leaseName(), time.Time{}, &current); err != nil {
-			return err
-		}
+		_, err := sharedstate.Get(tx, k.leaseName(), time.Time{}, &current)
 		if current.Holder == k.observed.Holder && current.Renewals == k.observed.Renewals {
 			missed = k.missed + 1
 		}
-		if current.Holder != "" && current.Holder != k.self && missed < missedRenewals {
-			return nil
+		isTaken = current.Holder != "" && current.Holder != k.self && missed < missedRenewals
+		return err
+	}
+	renew := func(tx *store.Tx) error {
+		if err := read(tx); err != nil || isTaken {
+			return err
 		}
 		if current.Holder == k.self && k.keeper != nil || current.Status.Tried.IsZero() {
 			current.Status = local
 		}
 		current.Holder, current.Renewals, missed = k.self, current.Renewals+1, 0
 		return sharedstate.Put(tx, k.leaseName(), current, time.Time{})
-	}); err != nil {
+	}
+	if k.keeper == nil {
+		err = k.db.View(store.WithoutSnapshot(ctx), read)
+	}
+	if err == nil && (!isTaken || missed > 0) { // a renewal counts as missed only if writes are possible
+		err = k.db.Update(ctx, renew)
+	}
+	if err != nil {
 		return err
 	}
 	k.observed, k.missed = current, missed
@@ -166,7 +178,10 @@ func (k *sharedKeeper) close(ctx context.Context) {
 			return sharedstate.Put(tx, k.leaseName(), lease{Status: status}, time.Time{})
 		})
 	}
-	if err := errors.Join(err, k.db.Close()); err != nil {
+	if k.db != k.running {
+		err = errors.Join(err, k.db.Close())
+	}
+	if err != nil {
 		k.cfg.Log.Warn("cannot release the backup lease; it will expire", "to", k.cfg.Where, "err", err)
 	}
 }

@@ -149,7 +149,7 @@ func (s Schedule) startKeeper(group *run.Group, target Target, r route, version 
 		case !target.awaitDatabase(ctx):
 			return nil
 		case store.Remote(target.Store.Database):
-			return (&sharedKeeper{cfg: cfg, interval: renewInterval, marker: target.getLossMarker(), follower: r.follower}).run(ctx)
+			return (&sharedKeeper{cfg: cfg, interval: renewInterval, marker: target.getLossMarker(), follower: r.follower, running: target.Running}).run(ctx)
 		}
 		return runKeeper(ctx, keeper, r.follower)
 	})

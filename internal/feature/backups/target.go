@@ -25,6 +25,8 @@ type Target struct {
 	Dir   string
 	Files []string     // secrets and certificates, relative to Dir
 	Store store.Config // zero: only files
+	// Running is the process's open store, if it has sharedstate.Domain. It saves each lease a connection.
+	Running *store.Store
 	// OpenBlobs returns the store of the files in messages. It is nil for a service.
 	OpenBlobs func() (BlobStore, error)
 	// Markers is nil for a service.

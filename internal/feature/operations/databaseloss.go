@@ -87,10 +87,11 @@ func (m DatabaseMarkers) checkLoss() *health.Fault {
 
 // checkPostgresLoss returns the fault of an emptied or replaced PostgreSQL database. It returns none for one
 // that does not answer, which is another fault.
-func (m DatabaseMarkers) checkPostgresLoss(ctx context.Context) []health.Fault {
+func (m DatabaseMarkers) checkPostgresLoss(ctx context.Context, running *store.Store) []health.Fault {
 	ctx, cancel := context.WithTimeout(ctx, lossmarker.CheckInterval)
 	defer cancel()
 	marker := lossmarker.Marker{Dir: m.DataDir, Store: store.Config{Database: m.Store.Database, Domains: []*store.Domain{signaling.Domain}}}
+	marker.Running = running
 	err := marker.Check(ctx)
 	if !errors.Is(err, lossmarker.ErrLost) {
 		return nil

@@ -163,7 +163,7 @@ func withFaultChecks(lines []doctor.Line, cfg config.Config, dir string) []docto
 		line := doctor.Line{Status: doctor.OK, Check: "database", Found: "store.database answers"}
 		if err := probeDatabase(cfg.Store.Database); err != nil {
 			line.Status, line.Found, line.Do = doctor.Fail, "store.database does not answer: "+oneline.Format(err), databaseRemedy
-		} else if faults := (DatabaseMarkers{cfg.Store, dir}).checkPostgresLoss(context.Background()); len(faults) > 0 {
+		} else if faults := (DatabaseMarkers{cfg.Store, dir}).checkPostgresLoss(context.Background(), nil); len(faults) > 0 {
 			line = formatFault(faults[0])
 		}
 		lines = append(lines, line)

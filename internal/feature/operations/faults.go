@@ -32,7 +32,9 @@ func addHealthChecks(cfg *Config, monitor *health.Monitor) {
 		return append(listSetupFindings(cfg.Settings, cfg.DataDir, cfg.Services.Descriptors(), cfg.Backups != nil), backups...)
 	})
 	if store.Remote(cfg.Settings.Store.Database) {
-		monitor.AddCheck(lossmarker.CheckInterval, DatabaseMarkers{cfg.Settings.Store, cfg.DataDir}.checkPostgresLoss)
+		monitor.AddCheck(lossmarker.CheckInterval, func(ctx context.Context) []health.Fault {
+			return DatabaseMarkers{cfg.Settings.Store, cfg.DataDir}.checkPostgresLoss(ctx, cfg.Store)
+		})
 	}
 	monitor.Subscribe(func(f health.Fault, active bool) {
 		if f.Kind == health.DiskFull && !active {

@@ -59,6 +59,7 @@ type Config struct {
 	Console http.Handler
 
 	Certificate *tlscert.Source // of the HTTPS port
+	Store       *store.Store
 	Database    *store.Monitor
 	Deferral    *store.Deferral // may be nil
 	Events      *Events

@@ -9,7 +9,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"sync/atomic"
@@ -64,8 +63,12 @@ func WithRewinds(database *store.Store, other http.Handler) http.Handler {
 }
 
 func summarize(ctx context.Context, keys *keyring.Keyring) (Summary, error) {
-	consents, _, consentsErr := keys.Consents(ctx)
-	accounts, err := keys.Accounts(ctx)
+	ctx = store.WithoutSnapshot(ctx)
+	consents, _, err := keys.Consents(ctx)
+	var accounts []keyring.Account
+	if err == nil && len(consents) > 0 {
+		accounts, err = keys.Accounts(ctx)
+	}
 	summary, digest := Summary{Consents: map[keyring.Service][]string{}}, sha256.New()
 	for _, kind := range consents {
 		summary.Consents[kind] = nil
@@ -77,7 +80,7 @@ func summarize(ctx context.Context, keys *keyring.Keyring) (Summary, error) {
 		}
 	}
 	summary.Revision = hex.EncodeToString(digest.Sum(nil))
-	return summary, errors.Join(consentsErr, err)
+	return summary, err
 }
 
 // Reader reads summaries over one connection. It is safe for concurrent use.

@@ -31,6 +31,7 @@ var (
 	insertValue   = Domain.Query(`INSERT INTO shared_value (name, value, expires) VALUES (?, ?, ?) ON CONFLICT (name) DO NOTHING`)
 	upsertValue   = Domain.Query(`INSERT INTO shared_value (name, value, expires) VALUES (?, ?, ?) ON CONFLICT (name) DO UPDATE SET value = excluded.value, expires = excluded.expires`)
 	deleteValue   = Domain.Query(`DELETE FROM shared_value WHERE name = ?`)
+	countExpired  = Domain.Query(`SELECT count(*) FROM shared_value WHERE expires > 0 AND expires <= ?`)
 	deleteExpired = Domain.Query(`DELETE FROM shared_value WHERE expires > 0 AND expires <= ?`)
 )
 
@@ -110,6 +111,12 @@ func Agree(ctx context.Context, db *store.Store, name, proposal string) (agreed 
 
 // Purge deletes the values that have expired.
 func Purge(ctx context.Context, db *store.Store, now time.Time) error {
+	var expired int64
+	if err := db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
+		return tx.One(countExpired, []any{store.Micros(now)}, &expired)
+	}); err != nil || expired == 0 {
+		return err
+	}
 	return db.Update(ctx, func(tx *store.Tx) error {
 		_, err := tx.Exec(deleteExpired, store.Micros(now))
 		return err

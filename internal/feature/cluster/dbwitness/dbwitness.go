@@ -22,6 +22,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -63,8 +64,9 @@ type Config struct {
 
 // Witness is one node's access to the database witness. It is safe for concurrent use.
 type Witness struct {
-	cfg    Config
-	queued chan struct{}
+	cfg        Config
+	queued     chan struct{}
+	heartbeats chan *heartbeatCall
 
 	mu      sync.Mutex
 	nodes   map[node.ID]report // running nodes; nil while the database is unavailable
@@ -76,7 +78,10 @@ type Witness struct {
 
 // New returns a Witness, which is unavailable until Run has connected.
 func New(cfg Config) *Witness {
-	return &Witness{cfg: cfg, queued: make(chan struct{}, 1), calls: map[string][]*call{}, relayed: map[envelope]*relayedRequest{}}
+	return &Witness{
+		cfg: cfg, queued: make(chan struct{}, 1), heartbeats: make(chan *heartbeatCall),
+		calls: map[string][]*call{}, relayed: map[envelope]*relayedRequest{},
+	}
 }
 
 // Run keeps a connection to the primary until the context ends. The tables of Domain must exist.
@@ -102,8 +107,8 @@ func (w *Witness) Run(ctx context.Context, h Handler) error {
 
 // serveConnection executes statements until one fails.
 func (w *Witness) serveConnection(ctx context.Context, c *connection, h Handler) error {
-	reports, polls, sweeps := time.Tick(reportInterval), time.After(pollInterval), time.Tick(sweepInterval)
-	err := w.exchangeReports(ctx, c, h)
+	reports, polls, sweeps := time.After(reportInterval), time.After(pollInterval), time.Tick(sweepInterval)
+	err := w.exchangeReports(ctx, c, h, nil)
 	for err == nil {
 		select {
 		case <-w.queued:
@@ -111,10 +116,15 @@ func (w *Witness) serveConnection(ctx context.Context, c *connection, h Handler)
 				err = w.executeCalls(ctx, c, registerTerms)
 			}
 		case <-reports:
-			err = w.exchangeReports(ctx, c, h)
+			reports = time.After(reportInterval)
+			err = w.exchangeReports(ctx, c, h, nil)
+		case call := <-w.heartbeats:
+			err = w.exchangeReports(ctx, c, h, call)
+			call.done <- err
+			reports = time.After(reportInterval + heartbeatSlack)
 		case <-polls:
 			err = w.exchangeRequests(ctx, c, h)
-			if polls = time.After(idlePollInterval); w.isPartitioned(h) {
+			if polls = cadence.After(idlePollInterval); w.isPartitioned(h) {
 				polls = time.After(pollInterval)
 			}
 		case <-sweeps:

@@ -2,6 +2,7 @@ package dbwitness
 
 import (
 	"context"
+	"maps"
 	"net/netip"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
@@ -9,14 +10,18 @@ import (
 
 // writeReport writes this node's row, and returns those that were written to this primary in the
 // last three seconds.
-const writeReport = `WITH own AS (
+const writeReport = `WITH ` + ownReport + `NULL::json` + otherReports
+
+const ownReport = `own AS (
 		INSERT INTO witness_node (node, address, peers, hosts_database, server, updated)
 		VALUES ($1, $2, $3, coalesce(coalesce(host(inet_server_addr()), '') = ANY ($4::text[]), false), ` + serverStart + `, ` + nowMicros + `)
 		ON CONFLICT (node) DO UPDATE SET address = excluded.address, peers = excluded.peers,
 			hosts_database = excluded.hosts_database, server = excluded.server, updated = excluded.updated
 		RETURNING *)
-	SELECT node, address, peers, hosts_database, server FROM own UNION ALL
-	SELECT n.node, n.address, n.peers, n.hosts_database, n.server FROM witness_node n, own
+	SELECT node, address, peers, hosts_database, server, `
+
+const otherReports = ` FROM own UNION ALL
+	SELECT n.node, n.address, n.peers, n.hosts_database, n.server, NULL FROM witness_node n, own
 	WHERE n.node <> own.node AND n.server = own.server AND n.updated > own.updated - 3000000`
 
 // report is what a running node writes about itself every second. That also proves that it could
@@ -27,7 +32,8 @@ type report struct {
 	hostsDatabase bool
 }
 
-func (w *Witness) exchangeReports(ctx context.Context, c *connection, h Handler) error {
+// exchangeReports also exchanges the heartbeats, unless call is nil.
+func (w *Witness) exchangeReports(ctx context.Context, c *connection, h Handler, call *heartbeatCall) error {
 	peers := 0
 	for _, n := range w.cfg.ListMembers() {
 		if h.IsConnected(n.ID) {
@@ -38,7 +44,15 @@ func (w *Witness) exchangeReports(ctx context.Context, c *connection, h Handler)
 	var r report
 	nodes := map[node.ID]report{}
 	args := []any{string(w.cfg.Self.ID), w.cfg.Self.Link.String(), peers, c.listLocalAddresses()}
-	if err := c.query(ctx, writeReport, args, []any{&id, &address, &r.peers, &r.hostsDatabase, &server}, func() {
+	statement := writeReport
+	if call != nil {
+		statement, args = writeReportAndHeartbeat, append(args, call.beat)
+	}
+	var beats map[node.ID]int64
+	if err := c.query(ctx, statement, args, []any{&id, &address, &r.peers, &r.hostsDatabase, &server, &beats}, func() {
+		if call != nil {
+			maps.Copy(call.beats, beats)
+		}
 		r.address, _ = netip.ParseAddrPort(address) // an invalid one is not dialed
 		nodes[node.ID(id)] = r
 	}); err != nil {

@@ -86,7 +86,7 @@ type Database interface {
 	Update(ctx context.Context, f func(*store.Tx) error) error
 }
 
-// Config configures a Directory. All fields but HasMorePeers, FindRegion and PlaceAtSite are required.
+// Config configures a Directory. Of the functions, only Dial is required.
 type Config struct {
 	Members  Members
 	Meetings Meetings
@@ -99,6 +99,9 @@ type Config struct {
 	// Dial and Listener carry Protocol between authenticated nodes. Run closes the Listener.
 	Dial     func(ctx context.Context, to node.ID) (net.Conn, error)
 	Listener net.Listener
+	// ExchangeHeartbeats writes this node's row of node_heartbeat and returns all, as part of a statement
+	// that the node runs anyway. If it fails, Database is used.
+	ExchangeHeartbeats func(ctx context.Context, beat int64) (map[node.ID]int64, error)
 	// HasMorePeers reports whether a running node is, or may be, connected to more nodes than this one.
 	HasMorePeers func(node.ID) bool
 	Log          *slog.Logger
@@ -135,7 +138,7 @@ func New(cfg Config) *Directory {
 	}
 	d := &Directory{cfg: cfg, self: cfg.Members.Self().ID, contested: newQueue()}
 	d.table = newTable(d.self)
-	d.liveness = &liveness{self: d.self, db: cfg.Database}
+	d.liveness = &liveness{self: d.self, db: cfg.Database, piggyback: cfg.ExchangeHeartbeats}
 	d.rows = &rows{self: d.self, db: cfg.Database, log: cfg.Log, changes: newQueue()}
 	return d
 }
@@ -422,6 +425,16 @@ func (d *Directory) connectedToAll() bool {
 
 // Peers returns the other nodes whose announcements this node receives.
 func (d *Directory) Peers() []node.ID { return d.table.connectedPeers() }
+
+// IsFirst reports whether this node has the lowest name of the connected nodes that reach the database.
+func (d *Directory) IsFirst() bool {
+	for _, id := range d.Peers() {
+		if id < d.self && !d.liveness.dead(id) {
+			return false
+		}
+	}
+	return true
+}
 
 // Isolated reports whether this node reaches only a minority of the nodes that are running, and
 // another node reaches more. Without the database, which tells running from dead nodes, all members

@@ -29,6 +29,8 @@ var (
 type liveness struct {
 	self node.ID
 	db   Database
+	// piggyback is Config.ExchangeHeartbeats.
+	piggyback func(ctx context.Context, beat int64) (map[node.ID]int64, error)
 
 	mu    sync.Mutex
 	polls int // consecutive successful ones
@@ -42,11 +44,19 @@ type heartbeat struct {
 	changedAt time.Time // zero until a change has been seen
 }
 
-// exchange writes this node's heartbeat and reads those of the others.
-func (l *liveness) exchange(ctx context.Context) {
-	var all []heartbeat
-	started := time.Now()
-	err := l.db.Update(ctx, func(tx *store.Tx) error {
+// exchangeRows writes this node's heartbeat and reads those of the others.
+func (l *liveness) exchangeRows(ctx context.Context) (all []heartbeat, err error) {
+	if l.piggyback != nil && l.db.Available() {
+		bounded, cancel := context.WithTimeout(ctx, heartbeatInterval)
+		defer cancel()
+		if beats, err := l.piggyback(bounded, store.Micros(time.Now())); err == nil {
+			for id, value := range beats {
+				all = append(all, heartbeat{node: id, value: value})
+			}
+			return all, nil
+		}
+	}
+	err = l.db.Update(ctx, func(tx *store.Tx) error {
 		_, err := tx.Exec(writeBeat, string(l.self), store.Micros(time.Now()))
 		return err
 	})
@@ -59,6 +69,13 @@ func (l *liveness) exchange(ctx context.Context) {
 			return err
 		})
 	}
+	return all, err
+}
+
+// exchange is one poll.
+func (l *liveness) exchange(ctx context.Context) {
+	started := time.Now()
+	all, err := l.exchangeRows(ctx)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil || time.Since(started) > heartbeatInterval { // the other nodes may have been held up too

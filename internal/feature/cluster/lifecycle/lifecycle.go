@@ -24,6 +24,9 @@ const (
 	// A failure is reported once this many consecutive polls have found it. For a meeting, they outlast
 	// a takeover and the owner's next attempt to write a regular end.
 	meetingPolls, nodePolls = 4, 2
+	// The first node looks for lost meetings in every poll, because that lists all meetings. In case it
+	// cannot report them, the others look in one of backupPolls, and for as long as they find something.
+	backupPolls = 100
 )
 
 // The states of a record.
@@ -88,9 +91,9 @@ func (r *Reporter) Run(ctx context.Context, d *directory.Directory) error {
 	r.reportStart()
 	r.started.Store(true)
 	var previous map[transition]int
-	for run.Sleep(ctx, pollInterval) {
+	for poll := 1; run.Sleep(ctx, pollInterval); poll++ {
 		counts := map[transition]int{}
-		for _, t := range r.findTransitions(ctx, d) {
+		for _, t := range r.findTransitions(ctx, d, d.IsFirst() || poll%backupPolls == 0 || len(previous) > 0) {
 			if counts[t] = previous[t] + 1; counts[t] == t.polls {
 				r.reportTransition(t)
 				delete(counts, t)
@@ -101,19 +104,27 @@ func (r *Reporter) Run(ctx context.Context, d *directory.Directory) error {
 	return nil
 }
 
-func (r *Reporter) findTransitions(ctx context.Context, d *directory.Directory) []transition {
+func (r *Reporter) findTransitions(ctx context.Context, d *directory.Directory, withMeetings bool) []transition {
+	if !withMeetings && !r.cfg.Outbox.HasEndpoints() {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, 2*pollInterval)
 	defer cancel()
 	var nodes, meetings []transition
-	if err := r.cfg.Store.View(ctx, func(tx *store.Tx) (err error) {
+	find := func(tx *store.Tx) (err error) {
 		if r.cfg.Outbox.HasEndpoints() {
 			nodes, err = r.findNodeTransitions(tx, d)
 		}
-		if err == nil {
+		if err == nil && withMeetings {
 			meetings, err = findLostMeetings(tx, d)
 		}
 		return err
-	}); err != nil { // the fault monitor reports a database outage
+	}
+	err := r.cfg.Store.View(store.WithoutSnapshot(ctx), find)
+	if err == nil && len(nodes)+len(meetings) > 0 { // a finding must hold in one snapshot
+		err = r.cfg.Store.View(ctx, find)
+	}
+	if err != nil { // the fault monitor reports a database outage
 		r.cfg.Log.Debug("cannot check for failed nodes and lost meetings", "err", err)
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
@@ -68,7 +68,7 @@ func (s *LocalService) isDegraded(ctx context.Context) bool {
 // clients are disconnected, so that they reconnect to another node's service.
 func (s *LocalService) watch(ctx context.Context, reachPeer func(context.Context) bool) error {
 	var replaceableSince time.Time
-	for run.Sleep(ctx, probeInterval) {
+	for cadence.Await(ctx, probeInterval) {
 		stuck, _ := s.checkReadiness(ctx)
 		s.stuck.Store(stuck)
 		switch {

@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/site"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
-	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
 // locationRules applies cluster.require_zones and the organizations' regions to replication.
@@ -124,7 +124,7 @@ func (m confinedMeeting) Movable() bool { return m.Meeting.Movable() && !m.rules
 
 // evictWhile disconnects the clients of a service whenever a condition holds, until the context ends.
 func (s *LocalService) evictWhile(ctx context.Context, condition func() bool) error {
-	for run.Sleep(ctx, probeInterval) {
+	for cadence.Await(ctx, probeInterval) {
 		if s.excluded.Store(condition()); s.excluded.Load() {
 			s.evictClients()
 		}

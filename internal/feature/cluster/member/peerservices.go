@@ -54,7 +54,7 @@ type PeerServices struct {
 
 // OpenPeerServices connects to the state that the nodes share in their database. Call its methods
 // before you start its tasks.
-func (m *Member) OpenPeerServices(ctx context.Context, database string) (*PeerServices, error) {
+func (m *Member) OpenPeerServices(ctx context.Context, database string, main *store.Store) (*PeerServices, error) {
 	db, err := m.deferral.Open(ctx, store.Config{Database: database, Domains: []*store.Domain{sharedstate.Domain}, Connections: 4})
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func (m *Member) OpenPeerServices(ctx context.Context, database string) (*PeerSe
 	site := new(siteLink)
 	replays := newProofExchange(siteReplayCache{sharedstate.NewReplayCache(db, replayCacheTimeout), site}, m.Links, m.ListPeers)
 	p := &PeerServices{Replays: replays, First: first == self, member: m, links: m.Links, peers: m.ListPeers, site: site}
-	purge := sharedstate.NewPurgeJob(db, m.log)
+	purge := sharedstate.NewPurgeJob(main, m.log) // so that db needs no connection while nobody is signed in
 	m.metrics.ExposeJob(purge)
 	p.AddTask("shared state", func(ctx context.Context) error { return errors.Join(purge.Run(ctx), db.Close()) })
 	return p, nil

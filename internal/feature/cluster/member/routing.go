@@ -79,9 +79,10 @@ func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 	r.Ready, r.Close, r.site.routing = r.checkReady, r.close, r
 	r.directory = directory.New(directory.Config{
 		Members: r.Members, Meetings: r, Database: cfg.Database, Placer: &r.placer, Listener: r.Links.Listen(directory.Protocol), Log: r.log,
-		HasMorePeers: m.witness.HasMorePeers,
-		PlaceAtSite:  r.site.placeRoom,
-		FindRegion:   cfg.Pins.FindRoomRegion,
+		ExchangeHeartbeats: m.witness.ExchangeHeartbeats,
+		HasMorePeers:       m.witness.HasMorePeers,
+		PlaceAtSite:        r.site.placeRoom,
+		FindRegion:         cfg.Pins.FindRoomRegion,
 		Dial: func(ctx context.Context, to node.ID) (net.Conn, error) {
 			return r.Links.Dial(ctx, to, directory.Protocol)
 		},

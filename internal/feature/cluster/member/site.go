@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
 const (
@@ -95,7 +95,7 @@ func (s *localSite) followCuts(ctx context.Context) error {
 		room        string
 	}
 	delivered, wasCutOff := map[delivery]int64{}, false
-	for run.Sleep(ctx, siteInterval) {
+	for cadence.Await(ctx, siteInterval) {
 		var serving map[node.ID]bool
 		cutOff := s.routing.IsCutOff()
 		if cutOff {

@@ -21,7 +21,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
-	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -80,7 +80,7 @@ func New(cfg Config) *Monitor {
 
 // Run samples the sessions until the context ends.
 func (m *Monitor) Run(ctx context.Context) error {
-	for run.Sleep(ctx, sampleInterval) {
+	for cadence.Await(ctx, sampleInterval) {
 		m.sample(ctx, time.Now())
 	}
 	return nil

@@ -26,7 +26,7 @@ func NewDatabaseCheck(db *store.Monitor, cfg config.Config, self node.ID, listNo
 		var connected, synchronous, limit, millis int64
 		sent, err := time.Now(), db.Writes.Ready()
 		if err == nil {
-			err = db.View(ctx, func(tx *store.Tx) error {
+			err = db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
 				return tx.One(selectServerState, nil, &connected, &synchronous, &limit, &millis)
 			})
 		}

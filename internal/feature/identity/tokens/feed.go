@@ -113,11 +113,11 @@ func (s *Feed) signRevocations(ctx context.Context, after int64, wait time.Durat
 		changed := s.core.WaitForChange()
 		out := issuer.News{Entries: []issuer.Entry{}, Status: new(int64)}
 		var keys KeySet
-		err := s.core.View(ctx, func(tx *store.Tx) (err error) {
-			if keys, err = s.keys.Load(tx); err != nil {
+		read := func(tx *store.Tx) (err error) {
+			if out.Last, err = core.ReadLastChange(tx); err != nil || !last && out.Last == after {
 				return err
 			}
-			if out.Last, err = core.ReadLastChange(tx); err != nil {
+			if keys, err = s.keys.Load(tx); err != nil {
 				return err
 			}
 			if *out.Status, err = status.ReadLast(tx); err != nil {
@@ -138,7 +138,12 @@ func (s *Feed) signRevocations(ctx context.Context, after int64, wait time.Durat
 				}
 			}
 			return err
-		})
+		}
+		err := s.core.View(store.WithoutSnapshot(ctx), read)
+		if err == nil && len(out.Entries) > 0 { // the keys and the status must not be older than the entries
+			out.Entries = nil
+			err = s.core.View(ctx, read)
+		}
 		if err != nil {
 			return "", s.core.ReportError(ctx, err)
 		}

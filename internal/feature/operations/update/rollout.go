@@ -54,7 +54,7 @@ type Database interface {
 }
 
 func readRollout(ctx context.Context, db Database) (r rollout, err error) {
-	err = db.View(ctx, func(tx *store.Tx) error {
+	err = db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
 		_, err := sharedstate.Get(tx, rolloutName, time.Now(), &r)
 		return err
 	})

@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/internal/turn/nodelink"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
@@ -167,7 +168,7 @@ func (c *clusterServers) follow(ctx context.Context) error {
 		}
 		select {
 		case <-changed:
-		case <-time.After(relayRetryInterval):
+		case <-cadence.After(relayRetryInterval):
 		case <-ctx.Done():
 			return nil
 		}
