@@ -199,10 +199,18 @@ func connectDeadline(cfg *pgconfig.Config) time.Time {
 	return time.Now().Add(2*checkInterval + cfg.ConnectTimeout*time.Duration(1+len(cfg.Fallbacks)))
 }
 
-// choosePool lets a write probe borrow a connection from a quiet store.
+// choosePool lets a write probe borrow a connection from a quiet store. A Monitor that has lost its own
+// borrows one while others get answers, because an overloaded server may admit no new one.
 func (e *postgresEngine) choosePool(kind txKind, hasTurn bool) *sql.DB {
 	switch {
 	case kind == monitorTx:
+		if e.monitored.Stats().OpenConnections == 0 && e.hasAnsweredWithin(writeProbeTimeout) {
+			for _, pool := range []*sql.DB{e.reserved, e.db} {
+				if pool.Stats().Idle > 0 {
+					return pool
+				}
+			}
+		}
 		return e.monitored
 	case kind == probeTx && (!hasTurn || e.db.Stats().InUse > 0):
 		return e.reserved
