@@ -9581,6 +9581,7 @@ var i_ = {
 		rejoins: 0
 	};
 	resumeGrace;
+	accountRejoin = -1;
 	stay = 0;
 	constructor(e, t, n, r, i) {
 		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new kt(e, r.asksConsent);
@@ -9646,7 +9647,7 @@ var i_ = {
 	}
 	async openSession(e, t) {
 		let n = this.stay, { room: r, name: o } = this.store.get(), s = await this.entry.token(r, o);
-		n === this.stay && this.publishing.applyToken(s);
+		n === this.accountRejoin && n === this.stay && this.hooks.isRevoked?.() && this.over("removed", "signed-out"), n === this.stay && this.publishing.applyToken(s);
 		let [c, l] = await Promise.all([this.publishing.publications(), tg()]);
 		if (n !== this.stay) throw new i("interrupted");
 		if (!l && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
@@ -10030,7 +10031,7 @@ var i_ = {
 	}
 	async rejoin(e) {
 		let t = ++this.stay, { link: n, media: r, people: i, me: o } = this.store.get();
-		n === "closing" ? this.signaling?.close() : this.signaling?.leave(), this.tearDown(), n !== "closing" && this.store.dispatch({
+		i.some((e) => e.id === o && e.domain) && (this.accountRejoin = t), n === "closing" ? this.signaling?.close() : this.signaling?.leave(), this.tearDown(), n !== "closing" && this.store.dispatch({
 			type: "link",
 			link: "rejoining"
 		}), r !== "blocked" && this.store.dispatch({

@@ -1176,6 +1176,7 @@ export interface Messaging {
     };
     "Line": {
         readonly "emergency"?: boolean;
+        readonly "emergencyPass"?: string;
         readonly "emergencyPattern"?: string;
         readonly "extension"?: string;
         readonly "number"?: string;

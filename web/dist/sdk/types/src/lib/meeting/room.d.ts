@@ -22,6 +22,8 @@ export interface RoomHooks {
     role(role: Role): void;
     linksReset?(): void;
     accessEnded?(): void;
+    /** Reports whether the identity service has ended this browser's sign-in. */
+    isRevoked?(): boolean;
 }
 /** For who reads the state instead. */
 export declare const untold: RoomHooks;
@@ -57,6 +59,7 @@ export declare class Room {
     private inVain;
     private readonly counts;
     private resumeGrace;
+    private accountRejoin;
     private stay;
     constructor(store: Store<State, Action>, publishing: Publishing, sinks: AudioSinks, entry: RoomOptions, hooks: RoomHooks);
     get peer(): Peer | null;

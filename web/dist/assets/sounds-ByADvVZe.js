@@ -1,0 +1,2 @@
+
+export{n as playSound}from"./sounds-DI5yYKjj.js";
