@@ -24,14 +24,14 @@ func (r *Rooms) createMarked(ctx context.Context) (string, error) {
 	}
 }
 
-// checkOriginStored refuses an owned room that the database has lost, as in a restore.
-// It would otherwise admit everyone who has its link.
+// checkOriginStored refuses an owned room that the database has lost, as in a restore, and one
+// that a cut-off site has yet to store. It would otherwise admit everyone who has its link.
 func (r *Rooms) checkOriginStored(ctx context.Context, room string) error {
 	if !r.ids.IsMarked(room) {
 		return nil
 	}
-	origin, err := r.loadOrigin(ctx, room)
-	if err == nil && origin == (roomOrigin{}) {
+	stored, err := r.hasOrigin(ctx, room)
+	if err == nil && !stored {
 		return refuse(wire.RoomClosed, "the room is closed because the server has no record of its owner", "ask the owner to create a new room")
 	}
 	return err

@@ -84,6 +84,24 @@ func (r *Rooms) loadOrigin(ctx context.Context, room string) (o roomOrigin, err 
 	return o, nil
 }
 
+// hasOrigin reports whether an origin is stored. That of a room from a cut-off site may be empty.
+func (r *Rooms) hasOrigin(ctx context.Context, room string) (bool, error) {
+	if c, ok := r.getCopy().Get(room); ok {
+		return c.HasOrigin, nil
+	}
+	if r.db == nil {
+		o, err := r.loadOrigin(ctx, room)
+		return o != roomOrigin{}, err
+	}
+	err := r.db.View(ctx, func(tx *store.Tx) error {
+		return tx.One(selectOrigin, []any{room}, new(int64), new(string), new(string))
+	})
+	if errors.Is(err, store.ErrNone) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
 // mergeOrigin merges an origin into the stored one and returns the result.
 func (r *Rooms) mergeOrigin(ctx context.Context, room string, later roomOrigin) (o roomOrigin, err error) {
 	if r.getCopy().Update(room, func(c *roomcopy.Record) {

@@ -111,7 +111,7 @@ func refuseOutage(err error) error {
 
 // Create implements Directory.
 func (r *Rooms) Create(context.Context) (string, error) {
-	if room, ok := r.getCopy().Create(r.ids.New); ok {
+	if room, ok := r.getCopy().Create(r.ids.NewMarked); ok { // marked, because the other side lacks its policies
 		return room, nil
 	}
 	if err := r.checkCreation(); err != nil {

@@ -71,6 +71,11 @@ func TestSiteChangesAreMerged(t *testing.T) {
 		}
 
 		link.cut.Store(true)
+		unowned := labmust.Get(site.Create(ctx))(t)
+		labmust.Get(site.Lookup(ctx, unowned))(t)
+		if _, err := center.Lookup(ctx, unowned); err == nil {
+			t.Error("the center opens a room whose policies it cannot know")
+		}
 		created := labmust.Get(site.createMarked(ctx))(t)
 		labmust.Get(site.mergeOrigin(ctx, created, roomOrigin{guarded: true, organization: "example.org"}))(t)
 		code, _, err := site.Code(ctx, created, time.Now().Add(time.Hour))
@@ -96,7 +101,8 @@ func TestSiteChangesAreMerged(t *testing.T) {
 			}, false) {
 				return fmt.Errorf("the database has %+v", got)
 			}
-			return nil
+			_, err := center.Lookup(ctx, unowned)
+			return err
 		})
 	})
 }

@@ -36,12 +36,12 @@ type Admission struct {
 // Record has a room's columns from all tables that admission reads. Its field names are stored.
 type Record struct {
 	Admission
-	Barred, Closure, Encryption                   string `json:",omitzero"`
-	Organization, Application, Owner, Space       string `json:",omitzero"`
-	Code, PersonalOf                              string `json:",omitzero"`
-	Guarded, ZeroTrust, Unlisted, Scheduled       bool   `json:",omitzero"`
-	Links, FirstEpoch, LastEpoch, Phase, EndsAtMs int64  `json:",omitzero"`
-	CodeExpires                                   int64  `json:",omitzero"`
+	Barred, Closure, Encryption                        string `json:",omitzero"`
+	Organization, Application, Owner, Space            string `json:",omitzero"`
+	Code, PersonalOf                                   string `json:",omitzero"`
+	HasOrigin, Guarded, ZeroTrust, Unlisted, Scheduled bool   `json:",omitzero"`
+	Links, FirstEpoch, LastEpoch, Phase, EndsAtMs      int64  `json:",omitzero"`
+	CodeExpires                                        int64  `json:",omitzero"`
 }
 
 // Snapshot is a part of the database. It lacks the rooms of a space whose members are unknown.
@@ -214,7 +214,7 @@ func (c *Copy) Create(newID func() string) (room string, ok bool) {
 	for _, taken := c.all.Rooms[room]; room == "" || taken || c.entries[room] != nil; _, taken = c.all.Rooms[room] {
 		room = newID()
 	}
-	e := Entry{Room: room, Created: true, Version: time.Now().UnixMicro()}
+	e := Entry{Room: room, Record: Record{HasOrigin: true}, Created: true, Version: time.Now().UnixMicro()}
 	if ok = c.isAutonomous() && c.countNew(func(Record) bool { return true }) < maxNewRooms; ok {
 		c.entries[room] = new(e)
 	}

@@ -131,12 +131,13 @@ func TestCutOffSiteStartsMeetings(t *testing.T) {
 		})
 		return newMeeting(t, cluster, opened)
 	}
+	tokens := map[*meeting]string{}
 	expectRefusal := func(m *meeting, n *lab.Node, code wire.Code) {
 		t.Helper()
 		must.Eventually(t, func() error {
 			socket := dialNode(t, cluster, n)
 			defer socket.conn.CloseNow()
-			if failure := socket.ask(&wire.Join{Version: wire.Version, Token: m.requestToken(center), Name: "raw"}).(*wire.Failure); failure.Error.Code != code {
+			if failure := socket.ask(&wire.Join{Version: wire.Version, Token: tokens[m], Name: "raw"}).(*wire.Failure); failure.Error.Code != code {
 				return &failure.Error
 			}
 			return nil
@@ -157,7 +158,9 @@ func TestCutOffSiteStartsMeetings(t *testing.T) {
 		waitForReadiness(t, n, http.StatusOK, "database")
 	}
 	own, unknown := create(branch[0]), create(center)
+	tokens[known], tokens[unknown], tokens[own] = known.requestToken(center), unknown.requestToken(center), own.requestToken(branch[0])
 	expectRefusal(own, branch[1], wire.InLobby)
+	expectRefusal(own, center, wire.RoomClosed)
 
 	must.Succeed(t, errors.Join(branch[0].Kill(), branch[1].Kill(), os.Truncate(branch[0].DataDir+"/local-copy/rooms", 100)))
 	must.Succeed(t, branch[0].Start(must.Context(t)))
@@ -184,6 +187,7 @@ func TestCutOffSiteStartsMeetings(t *testing.T) {
 	for _, n := range branch {
 		waitForReadiness(t, n, http.StatusOK, "")
 	}
+	expectRefusal(own, center, wire.InLobby)
 	own.join("far", through(center), asHost, withoutVideo)
 	own.waitForMedia()
 	for _, p := range slices.Clone(own.participants) {
