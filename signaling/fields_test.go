@@ -105,7 +105,7 @@ func carriedFields(t reflect.Type) (carried, local []string) {
 }
 
 func isLeafStruct(t reflect.Type) bool {
-	return t.String() == "time.Time" || t.String() == "netip.Prefix"
+	return t.String() == "time.Time" || t.String() == "netip.Prefix" || t.String() == "atomic.Bool"
 }
 
 func TestEveryFieldHasACheckpointDecision(t *testing.T) {

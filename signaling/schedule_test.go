@@ -68,7 +68,10 @@ func createTablesBeforeSchedule(t *testing.T, database, closed string) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	if err := NewRooms(scheduleRoomIDs, db).Close(t.Context(), closed); err != nil {
+	if err := db.Update(t.Context(), func(tx *store.Tx) error {
+		_, err := tx.Exec(closeRoom, closed, store.Micros(time.Now()))
+		return err
+	}); err != nil {
 		t.Fatal(err)
 	}
 }
