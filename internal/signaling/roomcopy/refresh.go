@@ -57,7 +57,9 @@ func (c *Copy) FollowActive(ctx context.Context) error {
 	if _, err := c.cfg.Disk.ReadAnyAge(changesName, &stored); err == nil {
 		c.mu.Lock()
 		for _, e := range stored {
-			c.entries[e.Room] = &e
+			if e.isChanged() || e.Version > c.allAt.UnixMicro() {
+				e.activeAt, c.entries[e.Room] = time.UnixMicro(e.Version), &e
+			}
 		}
 		c.mu.Unlock()
 	}
@@ -65,6 +67,9 @@ func (c *Copy) FollowActive(ctx context.Context) error {
 		err := c.refreshActive(ctx)
 		if err != nil && !failed {
 			c.logFailure(ctx, err)
+			if c.CanServe() { // a meeting may be newer than the copy of all rooms
+				c.saveChanges()
+			}
 		}
 		if failed = err != nil; !failed {
 			select {
@@ -135,14 +140,14 @@ func (c *Copy) mergeChanges(ctx context.Context, changed []Entry) error {
 	return nil
 }
 
-// saveChanges leaves it to the disk to report a failure.
+// saveChanges writes the changed and the active rooms. It leaves it to the disk to report a failure.
 func (c *Copy) saveChanges() {
 	if c.cfg.Disk == nil {
 		return
 	}
 	c.saving.Lock()
 	defer c.saving.Unlock()
-	_ = c.cfg.Disk.Write(changesName, time.Now(), slices.DeleteFunc(c.ListEntries(), func(e Entry) bool { return !e.isChanged() }))
+	_ = c.cfg.Disk.Write(changesName, time.Now(), c.ListEntries())
 }
 
 // FollowAll keeps the copy of all rooms current, until the context ends.
