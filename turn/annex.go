@@ -286,5 +286,5 @@ func (s *Server) arrive(a *allocation, at key) {
 		other.move(to)
 	}
 	s.counters.moved.Add(1)
-	s.log.Debug("TURN allocation moved", "relayed", a.relayed, "user", a.user.name, "to", to.client, "over", string(to.transport))
+	s.log.Debug("TURN allocation moved", "relayed", a.relayed, "user", truncateText(a.user.name), "to", to.client, "over", string(to.transport))
 }

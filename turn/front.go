@@ -77,10 +77,12 @@ func (s *Server) receive(b []byte, from source) (forward, answer []byte) {
 	held := s.table.get(from.key)
 	if held == nil && s.cfg.Sources.Denied(from.client.Addr()) { // without an allocation nothing but requests is served
 		s.counters.denied.Add(1)
+		s.refusals.record(&from, refusal{reason: reasonSourceDenied})
 		return nil, nil
 	}
 	if !s.limiter.admit(&m, from, held) {
 		s.counters.rateLimited.Add(1)
+		s.refusals.record(&from, refusal{reason: reasonRequestRate})
 		if st, ok := from.port.(*stream); ok && from.stream {
 			_ = st.Conn.Close() // so that the client stops waiting for the response
 		}
@@ -104,6 +106,7 @@ func (s *Server) receive(b []byte, from source) (forward, answer []byte) {
 	}
 	s.limiter.refund(from, held)
 	if code, extra := s.check(&m, b, r, held); code != 0 {
+		s.logErrorResponse(r, code)
 		return nil, r.refuse(m.Type.Method(), code, extra)
 	}
 	return s.route(&m, b, r, held), nil
@@ -206,6 +209,7 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 	algorithm, agreed := passwordAlgorithm(m, of.listAlgorithms())
 	if !named && !hashed || !hasRealm || !hasNonce || !agreed {
 		s.counters.badCredentials.Add(1)
+		s.refusals.record(&from, refusal{reason: reasonIncomplete, user: string(user)})
 		return nil, plain.bareError(codeBadRequest)
 	}
 	now := time.Now()
@@ -221,9 +225,11 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 	switch {
 	case errors.Is(err, auth.ErrExpired):
 		s.counters.expired.Add(1)
+		s.refusals.record(&from, refusal{reason: reasonExpired, user: username})
 		return nil, s.challenge(m, codeUnauthorized, of)
 	case err != nil:
 		s.counters.unknownUsers.Add(1)
+		s.refusals.record(&from, refusal{reason: reasonUnknownUser, user: username})
 		return nil, s.challenge(m, codeUnauthorized, of)
 	}
 	for _, c := range candidates {
@@ -235,6 +241,7 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 		}
 	}
 	s.counters.wrongPasswords.Add(1)
+	s.refusals.record(&from, refusal{reason: reasonWrongPassword, user: username})
 	return nil, s.challenge(m, codeUnauthorized, of)
 }
 
@@ -404,6 +411,7 @@ func (s *Server) checkPeers(r *request, held *allocation) int {
 	for _, p := range r.peers {
 		var allowed bool
 		if r.method == methodCreatePermission { // the port is ignored (RFC 8656 §10.2)
+			p = netip.AddrPortFrom(p.Addr(), 0)
 			allowed = s.network.permitsAddress(r.realm, p.Addr())
 		} else { // a channel can be refreshed after the allocation that it leads to has ended
 			allowed = s.network.permitsPeer(r.realm, told{p, held.rel.tcp}) || slices.ContainsFunc(both, func(a *allocation) bool {
@@ -413,6 +421,7 @@ func (s *Server) checkPeers(r *request, held *allocation) int {
 		}
 		if !allowed {
 			s.counters.forbidden.Add(1)
+			held.logForbiddenPeer(p)
 			return codeForbidden
 		}
 	}
@@ -535,6 +544,8 @@ func (s *Server) compose(m *stun.Message, last []byte, r *request, k key, succes
 		s.mu.Unlock()
 	}
 	if !success {
+		code, _ := m.ErrorCode()
+		s.logErrorResponse(r, code)
 		return a
 	}
 	if _, ok := m.Attr(attrReservationToken); ok && r.reserves {

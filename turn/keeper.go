@@ -440,7 +440,7 @@ func (a *allocation) wants(c *channel, now time.Time) bool {
 	end := now.Add(ahead)
 	until, limited := a.until()
 	return !a.gone && !c.ended && a.at().transport == UDP && c.flow.Server.Addr().IsValid() && a.home.network.canOffload(a.rel, c.peer) &&
-		!now.Before(c.until) && c.expires.After(end) && (!limited || until.After(end))
+		a.choosePeerAddress(c.flow.Peer) == c.peer && !now.Before(c.until) && c.expires.After(end) && (!limited || until.After(end))
 }
 
 // until is when the allocation ends unless it is refreshed; not before its first answer is that known.

@@ -45,6 +45,10 @@ func (p *peers) readFitting(b []byte) (int, net.Addr, error) {
 		if err != nil {
 			return 0, nil, err
 		}
+		sender := addrPort(from)
+		if peer := p.translateSource(sender); peer != sender {
+			from = net.UDPAddrFromAddrPort(peer)
+		}
 		if n <= len(b) {
 			n = copy(b, p.buffer[:n])
 			runtime.KeepAlive(p) // the owner of the buffer

@@ -108,7 +108,7 @@ const (
 
 // routeOutside returns the route to a UDP peer that is not a relayed address of this server.
 func (t *topology) routeOutside(peers *policy.Peers, to netip.AddrPort) peerRoute {
-	permitted := peers.Peer(to)
+	permitted := peers.Peer(to) || peers.AllowsPort(to)
 	switch {
 	case permitted && peers.Media(to):
 		return routeMedia

@@ -186,7 +186,7 @@ func (r *relayed) close(disposeSocket func()) {
 		if a := r.alloc.Load(); a != nil {
 			a.end()
 			s.counters.deleted.Add(1)
-			s.log.Debug("TURN allocation ended", "client", a.at().client, "relayed", a.relayed, "user", a.user.name)
+			s.log.Debug("TURN allocation ended", "client", a.at().client, "relayed", a.relayed, "user", truncateText(a.user.name))
 		}
 		s.table.leave(r.user)
 		disposeSocket()
@@ -261,7 +261,10 @@ func (p *peers) relay(b []byte, to netip.AddrPort, whole bool) {
 	if peer.own {
 		target = p.server.network.relays.find(told{addr: to})
 	}
-	if target == nil && peer.route == routeRefused || !a.allows(to.Addr()) {
+	if forbidden := target == nil && peer.route == routeRefused; forbidden || !a.allows(to.Addr()) {
+		if forbidden {
+			a.logForbiddenPeer(to)
+		}
 		a.refused.Add(1)
 		p.server.counters.refused.Add(1)
 		return
@@ -303,7 +306,7 @@ func (p *peers) findRoute(to netip.AddrPort) *reached {
 		return last
 	}
 	rules := p.user.realm.Peers
-	peer := &reached{AddrPort: to, addr: net.UDPAddrFromAddrPort(to), topology: t, route: t.routeOutside(rules, to)}
+	peer := &reached{AddrPort: to, addr: net.UDPAddrFromAddrPort(p.translateDestination(to)), topology: t, route: t.routeOutside(rules, to)}
 	if to.Port() >= cfg.FirstPort && to.Port() <= cfg.LastPort && !rules.Denied(to.Addr()) {
 		peer.own = t.isOwn(to.Addr()) || p.server.network.relays.find(told{addr: to}) != nil || to.Addr() == p.told.Addr()
 	}

@@ -18,8 +18,10 @@ type requestLimiter struct {
 	sources *policy.Sources
 	closing <-chan struct{}
 
-	strangers *policy.Strangers // datagrams from sources without an allocation
-	known     *policy.Strangers // datagrams from sources with one
+	strangers *policy.Strangers // datagrams without credentials from sources without an allocation
+	signed    *policy.Strangers // those with credentials; refunded if valid
+	verified  *policy.Strangers // such refunds, which are bounded because a datagram can be replayed
+	known     *policy.Strangers // datagrams from sources with an allocation
 	guesses   *policy.Strangers // credentials on streams without an allocation; refunded if valid
 	streams   *policy.Strangers // all other requests on streams
 }
@@ -28,7 +30,10 @@ func newRequestLimiter(cfg *Config, closing <-chan struct{}) *requestLimiter {
 	scaled := func(n float64) *policy.Strangers {
 		return policy.NewStrangers(n*cfg.Limits.SourceRequests, n*cfg.Limits.Requests, maxSources)
 	}
-	return &requestLimiter{sources: cfg.Sources, closing: closing, strangers: scaled(1), known: scaled(10), guesses: scaled(1), streams: scaled(10)}
+	return &requestLimiter{
+		sources: cfg.Sources, closing: closing,
+		strangers: scaled(1), signed: scaled(1), verified: scaled(10), known: scaled(10), guesses: scaled(1), streams: scaled(10),
+	}
 }
 
 // admit reports whether a request is to be served. On a stream it waits for at most idleLimit.
@@ -39,6 +44,8 @@ func (l *requestLimiter) admit(m *stun.Message, from source, held *allocation) b
 		return true
 	case !from.stream && held != nil:
 		return l.known.Take(client, time.Now())
+	case !from.stream && m.Type.Method() != stun.MethodBinding && hasIntegrity(m):
+		return l.signed.Take(client, time.Now())
 	case !from.stream:
 		return l.strangers.Take(client, time.Now())
 	}
@@ -62,8 +69,12 @@ func (l *requestLimiter) admit(m *stun.Message, from source, held *allocation) b
 
 // refund is called for a request with valid credentials.
 func (l *requestLimiter) refund(from source, held *allocation) {
-	if client := from.client.Addr(); from.stream && held == nil && !l.sources.Allowed(client) {
-		l.guesses.Refund(client, time.Now())
+	switch client, now := from.client.Addr(), time.Now(); {
+	case held != nil || l.sources.Allowed(client):
+	case from.stream:
+		l.guesses.Refund(client, now)
+	case l.verified.Take(client, now):
+		l.signed.Refund(client, now)
 	}
 }
 

@@ -45,3 +45,34 @@ func TestStreamRequestsWait(t *testing.T) {
 		}
 	})
 }
+
+// An allocation over UDP takes one unauthenticated request, and replays of valid requests are bounded.
+func TestValidDatagramsAreRefunded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var cfg Config
+		cfg.Limits.defaults()
+		var plain, signed stun.Message
+		allocate := stun.NewType(methodAllocate, stun.ClassRequest)
+		if plain.Parse(newMessage(allocate, stun.TxID{})) != nil ||
+			signed.Parse(newMessage(allocate, stun.TxID{}).add(stun.AttrMessageIntegrity, make([]byte, 20))) != nil {
+			t.Fatal("the requests do not parse")
+		}
+		for valid, want := range map[bool]int{false: 100, true: 1100} {
+			limiter, from := newRequestLimiter(&cfg, nil), source{key: key{client: netip.MustParseAddrPort("198.18.2.1:1")}}
+			challenged, served := 0, 0
+			for range 2000 {
+				if limiter.admit(&plain, from, nil) {
+					challenged++
+				}
+				if limiter.admit(&signed, from, nil) {
+					if served++; valid {
+						limiter.refund(from, nil)
+					}
+				}
+			}
+			if challenged != 100 || served != want {
+				t.Errorf("valid=%t: %d challenged and %d served, want 100 and %d", valid, challenged, served, want)
+			}
+		}
+	})
+}

@@ -29,6 +29,7 @@ type Server struct {
 	network *network
 	keeper  *keeper
 
+	refusals  refusalLog
 	counters  counters
 	relayed   struct{ up, down, offloadedUp, offloadedDown traffic }
 	offloaded atomic.Int64
@@ -63,6 +64,7 @@ func New(cfg Config) (*Server, error) {
 		network: newNetwork(Addresses{Relay4: cfg.Relay4, Relay6: cfg.Relay6, Public4: cfg.Public4, Public6: cfg.Public6}),
 		pending: make(map[key]*request), instances: make(map[*instance]struct{}), conns: make(map[*stream]struct{}), madeUp: make(map[key]madeUp),
 		reserved: make(map[netip.AddrPort]*reservation),
+		refusals: refusalLog{log: cfg.Log, limits: make(map[string]*refusalLimit)},
 		closing:  make(chan struct{}),
 	}
 	s.annex, s.keeper, s.limiter = newAnnex(s), newKeeper(s), newRequestLimiter(&cfg, s.closing)
@@ -144,7 +146,7 @@ func (s *Server) created(src, dst, at net.Addr) {
 	if st, ok := r.port.(*stream); ok && k != r.key && !a.mobile && st.gone.Load() {
 		rel.shut() // the connection that it was to end with has ended
 	}
-	s.log.Debug("TURN allocation", "client", r.client, "over", string(r.transport), "relayed", rel.told, "user", rel.user.name)
+	s.log.Debug("TURN allocation", "client", r.client, "over", string(r.transport), "relayed", rel.told, "user", truncateText(rel.user.name))
 }
 
 // admit takes a connection in, if there is room.

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"encoding/binary"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"sync"
@@ -62,6 +63,7 @@ func (l *streams) run() {
 			continue
 		}
 		if !l.server.admit(st) {
+			l.server.refusals.record(&st.source, refusal{reason: reasonConnections})
 			_ = c.Close()
 			continue
 		}
@@ -87,6 +89,9 @@ func (l *streams) greet(st *stream) {
 	}
 	if err != nil {
 		l.server.counters.handshakes.Add(1)
+		if !errors.Is(err, io.EOF) { // as after a load balancer's health check
+			l.server.refusals.record(&st.source, refusal{reason: reasonHandshake, err: err})
+		}
 		_ = st.Close()
 		return
 	}

@@ -377,7 +377,7 @@ func (a *allocation) exceeds(peers []netip.AddrPort, number uint16, limit int) b
 
 func (a *allocation) flow(number uint16, peer netip.AddrPort) Flow {
 	at := a.at()
-	return Flow{Client: at.client, Server: netip.AddrPortFrom(at.path.Local, at.server.Port()), Relayed: a.local, Peer: peer, Channel: number}
+	return Flow{Client: at.client, Server: netip.AddrPortFrom(at.path.Local, at.server.Port()), Relayed: a.local, Peer: a.rel.translateDestination(peer), Channel: number}
 }
 
 // move lets the client be elsewhere.
@@ -402,6 +402,7 @@ func (a *allocation) spend(n int) bool {
 	}
 	a.dropped.Add(1)
 	a.home.counters.overBandwidth.Add(1)
+	a.home.refusals.record(a.at(), refusal{reason: reasonBandwidth, user: a.user.name})
 	return false
 }
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+
+	"github.com/sotto-edge/sotto/internal/format/portrange"
 )
 
 // TURNAccess holds the keys of the [turn] table that restrict transports and peers.
@@ -37,6 +39,22 @@ func (t TURN) validateAccess(wrong func(key, format string, args ...any)) {
 	}
 }
 
+func (r Realm) validatePeers(wrong func(key, format string, args ...any)) {
+	for _, text := range r.AllowPeers {
+		if _, err := netip.ParsePrefix(text); err == nil {
+			continue
+		}
+		if _, err := portrange.Parse(text); err != nil {
+			wrong("allow_peers", "%q: %v", text, err)
+		}
+	}
+	for _, text := range r.DenyPeers {
+		if _, err := netip.ParsePrefix(text); err != nil {
+			wrong("deny_peers", "%q: want a network such as 10.1.0.0/16", text)
+		}
+	}
+}
+
 // Warnings returns the settings that are valid but do not have the effect that they suggest.
 func (t TURN) Warnings() []Problem {
 	out := t.checkPeerLists(t.AllowPeers, t.DenyPeers)
@@ -60,6 +78,9 @@ func (t TURN) checkPeerLists(allow, deny []string) (out []Problem) {
 	}
 	for _, a := range allow {
 		allowed, _ := parsePeerNetwork(a)
+		if ports, err := portrange.Parse(a); err == nil {
+			allowed = netip.PrefixFrom(ports.Addr, ports.Addr.BitLen())
+		}
 		for _, d := range deny {
 			denied, _ := parsePeerNetwork(d)
 			remedy := "set turn.allow_overrides_deny = true"

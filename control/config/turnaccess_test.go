@@ -12,6 +12,8 @@ func TestTURNAccessProblems(t *testing.T) {
 		nested:            "set turn.allow_overrides_deny",
 		override + nested: "[]",
 		override + "deny_peers = ['10.0.0.0/8']\nallow_peers = ['10.0.0.1/8']": "remove one of them",
+		"deny_peers = ['10.0.0.0/8']\nallow_peers = ['10.0.0.1:5000']":         "has no effect",
+		"deny_peers = ['10.0.0.0/8']\nallow_peers = ['self:5000']":             "[]",
 		"deny_peers = ['10.1.0.0/16']\nallow_peers = ['10.0.0.0/8']":           "[]",
 		"deny_peers = ['::ffff:0.0.0.0/96']":                                   "denies the IPv4 peers 0.0.0.0/0",
 		"[[turn.realms]]\nname = 'second'\n" + nested:                          "second: allow_peers",

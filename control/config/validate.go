@@ -288,13 +288,7 @@ func checkRealm(nameKey string, r Realm, wrong func(key, format string, args ...
 			wrong("secrets", "entry %d: want 16 characters or more", i+1)
 		}
 	}
-	for key, all := range map[string][]string{"allow_peers": r.AllowPeers, "deny_peers": r.DenyPeers} {
-		for _, p := range all {
-			if _, err := netip.ParsePrefix(p); err != nil {
-				wrong(key, "%q: want a network such as 10.1.0.0/16", p)
-			}
-		}
-	}
+	r.validatePeers(wrong)
 }
 
 // isUnprotected says whether a database is on another machine, and neither its address nor the environment says how it is spoken to.

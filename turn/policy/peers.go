@@ -16,6 +16,8 @@ type Peers struct {
 	allow, deny []netip.Prefix
 	overrides   bool // a longer prefix in allow overrides deny
 	machine     atomic.Pointer[machine]
+	ports       []portRule
+	nat         atomic.Pointer[map[netip.Addr]netip.Addr]
 }
 
 type machine struct {
@@ -60,7 +62,7 @@ func (p *Peers) Know(own []netip.Prefix, media []netip.AddrPort) {
 // Addr says whether there is a port of that address that may be reached: permissions (RFC 8656 §9) are for addresses.
 func (p *Peers) Addr(a netip.Addr) bool {
 	a = plain(a)
-	if p.addr(a) {
+	if p.addr(a) || slices.ContainsFunc(p.ports, func(r portRule) bool { return p.matchRule(r, a) }) {
 		return true
 	}
 	return !p.denied(a) && slices.ContainsFunc(p.machine.Load().media, func(m netip.AddrPort) bool { return m.Addr() == a })

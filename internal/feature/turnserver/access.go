@@ -8,16 +8,24 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/format/portrange"
 	"github.com/sotto-edge/sotto/internal/net/tcpmux"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
 
 func newPeerPolicy(cfg config.TURNAccess, allow, deny []string) *policy.Peers {
+	newPeers := policy.NewPeers
 	if cfg.AllowOverridesDeny {
-		return policy.NewOverridingPeers(parsePrefixes(allow), parsePrefixes(deny))
+		newPeers = policy.NewOverridingPeers
 	}
-	return policy.NewPeers(parsePrefixes(allow), parsePrefixes(deny))
+	peers := newPeers(parsePrefixes(allow), parsePrefixes(deny))
+	for _, text := range allow {
+		if ports, err := portrange.Parse(text); err == nil {
+			peers.AllowPorts(ports.Addr, ports.First, ports.Last)
+		}
+	}
+	return peers
 }
 
 // dropDisabledURLs removes the URLs of transports that are disabled.

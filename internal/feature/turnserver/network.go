@@ -115,6 +115,9 @@ func (n *network) hasIssuedCertificate() bool {
 }
 
 func (n *network) apply(server *turn.Server, a turn.Addresses, local []netip.Prefix) {
+	for _, p := range n.policies {
+		p.SetNAT(map[netip.Addr]netip.Addr{a.Public4: a.Relay4, a.Public6: a.Relay6})
+	}
 	server.SetAddresses(a)
 	n.applied, n.issued = a, n.hasIssuedCertificate()
 	cfg, ports := n.cfg.TURN, n.listeners.ports

@@ -217,18 +217,39 @@ func (s *settings) writePeers(d *document) {
 		}
 	}
 	d.set("allow_overrides_deny", true)
-	setList(d, "allow_peers", allow)
+	var entries []string
+	for _, p := range allow {
+		entries = append(entries, p.String())
+	}
+	setList(d, "allow_peers", append(entries, s.listOwnPorts()...))
 	setList(d, "deny_peers", deny)
 
 	var closed []string
-	for _, private := range []string{"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"} {
+	for _, private := range []string{"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "169.254.0.0/16", "fc00::/7"} {
 		if p := netip.MustParsePrefix(private); !covers(s.deny, p) && !covers(s.allow, p) {
 			closed = append(closed, private)
 		}
 	}
 	if len(closed) > 0 {
-		s.note("private peers", Differs, "Sotto refuses %s by default; add the peers that you need to turn.allow_peers", strings.Join(closed, ", "))
+		s.note("private peers", Differs, "Sotto refuses %s and reserved networks by default; add the peers that you need to turn.allow_peers", strings.Join(closed, ", "))
 	}
+	if !s.flags["no-multicast-peers"] {
+		s.note("multicast peers", Differs, "Sotto never relays to them")
+	}
+}
+
+// listOwnPorts returns the entries of turn.allow_peers for a media server on the relay's machine.
+func (s *settings) listOwnPorts() []string {
+	const ports = "1024-65535"
+	s.note("peers on this machine", Differs, "coturn reaches every port of this machine, and turn.allow_peers opens UDP ports %s "+
+		"at the addresses that are not denied; narrow that to your media server's ports, such as self:10000, or remove it if there is none", ports)
+	entries := []string{"self:" + ports}
+	for _, a := range s.private { // coturn allows the private half of external-ip even in a denied range
+		if host := netip.PrefixFrom(a, a.BitLen()); a.IsGlobalUnicast() && covers(s.deny, host) && !covers(s.allow, host) {
+			entries = appendNew(entries, net.JoinHostPort(a.String(), ports))
+		}
+	}
+	return entries
 }
 
 // covers reports whether one of the networks contains all of p.
