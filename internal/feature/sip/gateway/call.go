@@ -129,6 +129,8 @@ type party struct {
 	user    string // of the identity service, if the party is a web client or the account of a user
 	id      callerID
 	gateway bool // the party is another gateway; see peerSet
+
+	callback *callee // the emergency caller whom this party calls back
 }
 
 func (p party) isWeb() bool { return p.user != "" && p.account == "" }

@@ -37,6 +37,7 @@ type dialing struct {
 	party    party    // who dials or transfers
 	from     callerID // what a colleague sees
 
+	isCallback bool // of the emergency services
 	linkedID   string
 	webCall    string // phoneline.Leg.ID, if a web client dials
 	transfers  int32
@@ -242,7 +243,7 @@ func (d *dialing) runBranch(ctx context.Context, out *outgoing, dial func() (*ua
 	stop := context.AfterFunc(ctx, func() { c.end(endingOfBranch(ctx)) })
 	defer stop()
 	var err error
-	if c.record.Emergency {
+	if c.record.Emergency || d.isCallback {
 		err = g.calls.addEmergency(c)
 	} else {
 		err = g.calls.add(c, netip.Addr{})

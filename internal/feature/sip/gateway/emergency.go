@@ -26,6 +26,7 @@ func (d *dialing) callEmergency(number string) (endpoint, *dialFailure) {
 	out := d.newOutsideLeg(number)
 	out.record.Emergency, out.timeout = true, emergencyRingTimeout
 	out.number = cmp.Or(out.number, d.settings.Calling.EmergencyCallback)
+	g.board.emergencyCallers.remember(out.number, callee{id: d.from, account: d.party.account})
 
 	g.counters.emergencies.Add(1)
 	g.log.Warn("sip: emergency call", "call", d.linkedID, "number", number, "account", d.party.account, "user", d.party.user, "routed", len(trunks) > 0)

@@ -131,6 +131,11 @@ func (in *incoming) serveTrunk(t *trunk) {
 }
 
 func (in *incoming) serveAuthenticated(c *call) {
+	if number, caller := in.findCallback(); caller != nil && in.g.calls.addEmergency(c) == nil {
+		in.party.callback = caller
+		in.callPerson(c, number)
+		return
+	}
 	if rejection, ok := in.admitCall(c, netip.Addr{}); !ok {
 		in.refuse(c, rejection)
 		return

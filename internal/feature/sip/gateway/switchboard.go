@@ -24,6 +24,8 @@ type switchboard struct {
 	// ringWeb is the branch for a user's web clients, or nil.
 	ringWeb func(ctx context.Context, ring phoneline.Ring, ringing func()) (*call, *dialFailure)
 
+	emergencyCallers emergencyCallers
+
 	mu      sync.Mutex
 	ringing map[string]int // unanswered calls by extension or account
 }
@@ -65,6 +67,8 @@ func (b *switchboard) dial(caller *call, target string, progress func()) *dialFa
 	caller.updateRecord(func(r *store.CDR) { r.LinkedID, r.Emergency = caller.id, emergency })
 	if emergency {
 		d.start(func() (endpoint, *dialFailure) { return d.callEmergency(number) })
+	} else if to := caller.party.callback; to != nil {
+		d.start(func() (endpoint, *dialFailure) { return d.ringEmergencyCaller(*to) })
 	} else {
 		d.start(func() (endpoint, *dialFailure) { return d.callTarget(target) })
 	}
