@@ -4,6 +4,7 @@ export default {
   ownNumber: 'Your number',
   number: 'Extension or number',
   dial: 'Call',
+  withhold: 'Hide my number on outside calls',
   plus: 'Add + for an international number',
   erase: 'Delete the last digit',
   noEmergency: 'Emergency numbers cannot be reached from here. Use another phone.',

@@ -6,6 +6,7 @@ export default {
   ownNumber: '自分の電話番号',
   number: '内線番号または電話番号',
   dial: '発信',
+  withhold: '外線には非通知で発信する',
   plus: '国際電話の「+」を付ける',
   erase: '1文字削除',
   noEmergency: 'ここから緊急通報（110番・119番など）はできません。ほかの電話を使ってください。',
