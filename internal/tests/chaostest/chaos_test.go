@@ -54,7 +54,7 @@ func TestChaos(t *testing.T) {
 	}
 	seed := must.Get(strconv.ParseUint(cmp.Or(os.Getenv("CHAOS_SEED"), "1"), 10, 64))(t)
 	length := must.Get(time.ParseDuration(cmp.Or(os.Getenv("CHAOS_TIME"), "10m")))(t)
-	faults := must.Get(parseFaults(cmp.Or(os.Getenv("CHAOS_FAULTS"), defaultFaults)))(t)
+	faults, cutSite := separateSiteCut(must.Get(parseFaults(cmp.Or(os.Getenv("CHAOS_FAULTS"), defaultFaults)))(t))
 	random := rand.New(rand.NewPCG(seed, 0))
 
 	e := &experiment{site: startSite(t)}
@@ -64,14 +64,15 @@ func TestChaos(t *testing.T) {
 	for _, f := range e.functions {
 		stops = append(stops, startTask(t, f.repeat))
 	}
+	tables := ""
 	defer func() {
-		report := fmt.Sprintf("Seconds until each function was back, with CHAOS_SEED=%d:\n%s\n", seed, e.formatTable())
+		report := fmt.Sprintf("Seconds until each function was back, with CHAOS_SEED=%d:\n%s\n", seed, tables+e.formatTable())
 		t.Log(report)
 		lab.WriteFile(t, filepath.Join(t.ArtifactDir(), "recovery.txt"), report)
 		lab.WriteFile(t, filepath.Join(t.ArtifactDir(), "outages.log"), formatOutages(e.functions))
 	}()
 	e.awaitHealth(t)
-	for i, begin := 0, time.Now(); i < len(faults) || time.Since(begin) < length; i++ {
+	for i, begin := 0, time.Now(); i < len(faults) || len(faults) > 0 && time.Since(begin) < length; i++ {
 		if i%len(faults) == 0 {
 			random.Shuffle(len(faults), func(a, b int) { faults[a], faults[b] = faults[b], faults[a] })
 		}
@@ -79,6 +80,17 @@ func TestChaos(t *testing.T) {
 		f := faults[i%len(faults)]
 		f.selectMachine(t, e.meeting, random)
 		e.runFault(t, f)
+	}
+	if cutSite {
+		if len(e.rows) > 0 {
+			tables, e.rows = e.formatTable()+"\n\n", nil // the next one has more columns
+		}
+		b := startBranch(t, e.site)
+		for _, f := range b.listFunctions() {
+			e.functions, stops = append(e.functions, f), append(stops, startTask(t, f.repeat))
+		}
+		e.awaitHealth(t)
+		e.runFault(t, fault{kind: "cut", target: "site", machine: &b.Machine, node: b.Node})
 	}
 	for _, stop := range stops {
 		stop()

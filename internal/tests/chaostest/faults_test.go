@@ -15,7 +15,7 @@ import (
 )
 
 const defaultFaults = "power:owner,freeze:owner,cut:owner,power:gateway,freeze:gateway,cut:gateway," +
-	"power:primary,freeze:primary,cut:primary,power:node,freeze:node,power:standby"
+	"power:primary,freeze:primary,cut:primary,power:node,freeze:node,power:standby,cut:site"
 
 var (
 	faultKinds   = []string{"power", "freeze", "cut"}
@@ -39,8 +39,8 @@ func (f fault) String() string {
 func parseFaults(list string) (faults []fault, _ error) {
 	for name := range strings.SplitSeq(list, ",") {
 		kind, target, _ := strings.Cut(name, ":")
-		if !slices.Contains(faultKinds, kind) || !slices.Contains(faultTargets, target) {
-			return nil, fmt.Errorf("unknown fault %q: want KIND:TARGET, of %v and %v", name, faultKinds, faultTargets)
+		if name != "cut:site" && (!slices.Contains(faultKinds, kind) || !slices.Contains(faultTargets, target)) {
+			return nil, fmt.Errorf("unknown fault %q: want cut:site or KIND:TARGET, of %v and %v", name, faultKinds, faultTargets)
 		}
 		if name == "cut:standby" {
 			return nil, errors.New("cut:standby is no fault: a standby has no clients")
@@ -75,6 +75,8 @@ func (f fault) inject(s *site) error {
 		return f.machine.PowerOff()
 	case f.kind == "freeze":
 		return f.machine.Freeze()
+	case f.target == "site":
+		return s.cutBranch(f.node)
 	case f.node != nil:
 		return f.node.CutFromClients()
 	}
@@ -91,6 +93,11 @@ func (f fault) inject(s *site) error {
 
 func (f fault) repair(t *testing.T, s *site) {
 	must.Succeed(t, s.Heal(), f.machine.Heal(), f.machine.Thaw())
+	if f.target == "site" {
+		for _, m := range s.servers {
+			must.Succeed(t, m.Heal())
+		}
+	}
 	if f.kind != "power" {
 		return
 	}

@@ -23,6 +23,8 @@ import (
 type site struct {
 	*lab.Lab
 	database *patronitest.Cluster
+	servers  []*lab.Machine // the machines that are not nodes
+	config   string         // of every node
 }
 
 const nodeConfig = `
@@ -41,25 +43,24 @@ func startSite(t *testing.T) *site {
 			lab.WriteFile(t, filepath.Join(t.ArtifactDir(), n.Name+".log"), n.Log())
 		}
 	})
-	balancer := lab.StartMachine(t, s.Lab, 10)
+	balancer := s.startServer(t, 10)
 	s.URL = "https://" + balancer.Addr.String()
-	storage := lab.StartMachine(t, s.Lab, 11)
+	storage := s.startServer(t, 11)
 	bucket := s3test.StartAt(t, storage.Addr, storage.Do, s.CertFile, s.KeyFile)
 	t.Setenv("SSL_CERT_FILE", s.CertFile)
 	s.database = patronitest.Start(t, patronitest.Config{
-		Servers:  []*lab.Machine{lab.StartMachine(t, s.Lab, 21), lab.StartMachine(t, s.Lab, 22)},
+		Servers:  []*lab.Machine{s.startServer(t, 21), s.startServer(t, 22)},
 		Etcd:     []*lab.Machine{&s.Nodes[0].Machine, &s.Nodes[1].Machine, &s.Nodes[2].Machine},
 		Settings: readPatroniSettings(t),
 	})
 	create := s.database.CreateDatabase
-	shared := fmt.Sprintf(nodeConfig, s.URL, balancer.Addr, bucket.URL, s3test.Credentials,
+	s.config = fmt.Sprintf(nodeConfig, s.URL, balancer.Addr, bucket.URL, s3test.Credentials,
 		create("sotto_core"), create("sotto_kms"), create("sotto_identity"), create("sotto_sip"))
 	if os.Getenv("CHAOS_PGBOUNCER") != "" {
-		shared = s.database.StartPoolers(lab.StartMachine(t, s.Lab, 23)).Replace(shared)
+		s.config = s.database.StartPoolers(s.startServer(t, 23)).Replace(s.config)
 	}
 	for _, n := range s.Nodes {
-		own := fmt.Sprintf("sip.name = %q\ncluster = {name = %[1]q, advertise = '%s:%d'}", n.Name, n.Addr, n.Ports.Cluster)
-		must.Succeed(t, n.Configure(shared), n.Configure(own))
+		s.configureNode(t, n)
 	}
 	must.Succeed(t, s.Form(must.Context(t)))
 	for _, n := range s.Nodes[1:] {
@@ -68,6 +69,17 @@ func startSite(t *testing.T) *site {
 	s.awaitNodes(t)
 	s.startBalancer(t, balancer)
 	return s
+}
+
+func (s *site) startServer(t *testing.T, number int) *lab.Machine {
+	m := lab.StartMachine(t, s.Lab, number)
+	s.servers = append(s.servers, m)
+	return m
+}
+
+func (s *site) configureNode(t *testing.T, n *lab.Node) {
+	own := fmt.Sprintf("sip.name = %q\ncluster = {name = %[1]q, region = 'center', advertise = '%s:%d'}", n.Name, n.Addr, n.Ports.Cluster)
+	must.Succeed(t, n.Configure(s.config), n.Configure(own))
 }
 
 func readFile(t *testing.T, path ...string) string {
