@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 )
 
@@ -56,7 +57,7 @@ func (m *loadMonitor) run() {
 		load := n.Load()
 		m.logChange(before, load)
 		if before, wait = load, governorInterval; load.Sessions+load.StandbySessions == 0 && isRelieved(load) && !m.isOverloaded() {
-			wait = time.Second
+			wait = max(governorInterval, cadence.ComputeDelay(time.Second))
 		}
 	}
 }

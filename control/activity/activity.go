@@ -30,6 +30,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -279,8 +280,6 @@ func proper(s string) string {
 
 // keep is the goroutine that writes.
 func (l *Log) keep(ctx context.Context) error {
-	tick := time.NewTicker(l.cfg.Every)
-	defer tick.Stop()
 	var pruned time.Time
 	well := true
 	for {
@@ -301,7 +300,7 @@ func (l *Log) keep(ctx context.Context) error {
 			}
 		}
 		select {
-		case <-tick.C:
+		case <-cadence.After(l.cfg.Every):
 		case <-ctx.Done():
 			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastWrites)
 			defer cancel()

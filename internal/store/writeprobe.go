@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
 // ErrNotWritable is the error of a WriteProbe. Other processes match its text in readiness responses.
@@ -34,7 +34,7 @@ func NewWriteProbe(s *Store) *WriteProbe { return &WriteProbe{store: s} }
 
 // Run probes until the context ends. A local file is not probed.
 func (p *WriteProbe) Run(ctx context.Context) error {
-	for Remote(p.store.cfg.Database) && p.store.deferral.Wait(ctx) && run.Sleep(ctx, writeProbeInterval) {
+	for Remote(p.store.cfg.Database) && p.store.deferral.Wait(ctx) && cadence.Await(ctx, writeProbeInterval) {
 		switch err := p.commitWrite(ctx); {
 		case ctx.Err() != nil:
 		case err == nil:

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
@@ -105,7 +105,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 		m.mu.Lock()
 		for _, s := range m.sources[started:] {
 			checks.Go(func() {
-				for m.runCheck(ctx, s); run.Sleep(ctx, s.interval); {
+				for m.runCheck(ctx, s); cadence.Await(ctx, s.interval); {
 					m.runCheck(ctx, s)
 				}
 			})

@@ -4,25 +4,25 @@ package cadence
 
 import (
 	"context"
-	"math/rand/v2"
 	"time"
-
-	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
-// phase keeps the nodes of a cluster from polling their database together.
-var phase = rand.N(time.Minute)
-
-// Await sleeps until the next multiple of a positive interval, and so for at most that long. It returns
-// false if the context ends first.
+// Await sleeps for [ComputeDelay]. It returns false if the context ends first.
 func Await(ctx context.Context, interval time.Duration) bool {
-	return run.Sleep(ctx, computeDelay(interval))
+	select {
+	case <-After(interval):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
 }
 
 // After is [Await] for a select statement.
-func After(interval time.Duration) <-chan time.Time { return time.After(computeDelay(interval)) }
+func After(interval time.Duration) <-chan time.Time { return time.After(ComputeDelay(interval)) }
 
-func computeDelay(interval time.Duration) time.Duration {
-	now := time.Now().Add(phase)
-	return interval - now.Sub(now.Truncate(interval))
+// ComputeDelay shortens a positive interval so that it ends on one of its multiples on the wall clock, where
+// the heartbeats of peers arrive too. One of several seconds ends on any whole second, so that the nodes
+// of a cluster do not run their larger queries together.
+func ComputeDelay(interval time.Duration) time.Duration {
+	now := time.Now()
+	return interval - now.Sub(now.Truncate(min(interval, time.Second)))
 }

@@ -16,5 +16,9 @@ func TestIntervalsShareTheirWakeups(t *testing.T) {
 				t.Errorf("wake-up %d after %v", i+1, time.Since(start))
 			}
 		}
+		<-time.After(300 * time.Millisecond)
+		if short, long := ComputeDelay(250*time.Millisecond), ComputeDelay(time.Minute); short != 200*time.Millisecond || long != 59700*time.Millisecond {
+			t.Errorf("delays %v and %v", short, long)
+		}
 	})
 }

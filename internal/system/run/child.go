@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 )
 
@@ -193,7 +194,7 @@ func (c *Child) probe(ctx context.Context) {
 		}
 		c.set(func(s *ChildState) { s.Why = err })
 		select {
-		case <-time.After(wait):
+		case <-cadence.After(wait):
 		case <-ctx.Done():
 			return
 		}

@@ -26,7 +26,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
 // Protocol is the ALPN name of the announcement stream.
@@ -159,7 +159,7 @@ func (d *Directory) Run(ctx context.Context) error {
 func repeat(ctx context.Context, interval time.Duration, f func(context.Context)) {
 	for ctx.Err() == nil {
 		f(ctx)
-		run.Sleep(ctx, interval)
+		cadence.Await(ctx, interval)
 	}
 }
 

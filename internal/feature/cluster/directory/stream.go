@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
 // The announcement stream runs from the node that accepts the connection to the one that dialled
@@ -76,8 +77,6 @@ func (d *Directory) publish(ctx context.Context, conn net.Conn) {
 	defer func() { _ = conn.Close() }()
 	changes, unsubscribe := d.table.subscribe()
 	defer unsubscribe()
-	keepalive := time.NewTicker(keepaliveInterval)
-	defer keepalive.Stop()
 	for {
 		var lines []byte
 		for _, a := range changes.drain() {
@@ -90,7 +89,7 @@ func (d *Directory) publish(ctx context.Context, conn net.Conn) {
 		}
 		select {
 		case <-changes.ready:
-		case <-keepalive.C:
+		case <-cadence.After(keepaliveInterval):
 		case <-ctx.Done():
 			return
 		}

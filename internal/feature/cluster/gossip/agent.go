@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
 const (
@@ -65,13 +66,13 @@ func startAgent(m *Members) (*agent, error) {
 	c.TCPTimeout, c.PushPullInterval, c.GossipToTheDeadTime = exchangeTimeout, 10*time.Second, 5*time.Second
 	c.EnableCompression = false // allocates tens of kilobytes per datagram
 	c.DNSConfigPath = ""
-	d := delegate{m, a.suspected}
-	c.Keyring, c.Delegate, c.Events, c.Alive, c.Logger = &m.keys.ring, d, d, d, log.New(d, "", 0)
 	t, err := startTransport(m, c.Label)
 	if err != nil {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
-	c.Transport = t
+	d := delegate{m, a.suspected, t.ctx, c.UDPBufferSize - datagramOverhead - len(c.Label)}
+	c.Transport, c.Keyring, c.Logger = t, &m.keys.ring, log.New(d, "", 0)
+	c.Delegate, c.Events, c.Alive, c.Ping = d, d, d, d
 	if a.list, err = memberlist.Create(c); err != nil {
 		return nil, errors.Join(fmt.Errorf("gossip: %w", err), t.Shutdown())
 	}
@@ -100,15 +101,15 @@ func (a *agent) run(ctx context.Context) error {
 		}
 	})
 
-	tick := time.NewTicker(tickInterval)
-	defer tick.Stop()
+	tick := cadence.After(tickInterval)
 	var announced announcement
 	confirm := time.After(confirmTimeout)
 	changed, last := a.m.Changed(), a.m.List()
 	a.contactPeers(ctx)
 	for {
 		select {
-		case <-tick.C:
+		case <-tick:
+			tick = cadence.After(tickInterval)
 			a.measureLoad()
 			interval := computeLoadInterval(len(last), a.m.cfg.MaxRTT) - tickInterval/2 // the nearest tick
 			if self := a.m.view.selfProcess(); announced.isOutdated(self, time.Now(), interval) {
@@ -154,6 +155,7 @@ func (a *agent) announce(timeout time.Duration) {
 	a.listMu.Lock()
 	defer a.listMu.Unlock()
 	if !a.ended {
+		a.m.news.record()
 		_ = a.list.UpdateNode(timeout) // the only error is the timeout
 	}
 }
@@ -270,15 +272,16 @@ func (a *agent) requestStop(err error) {
 
 // delegate receives memberlist's callbacks and log.
 type delegate struct {
-	m         *Members
-	suspected chan<- struct{}
+	m             *Members
+	suspected     chan<- struct{}
+	ctx           context.Context // ends with memberlist
+	datagramSpace int             // for broadcasts in an empty datagram
 }
 
-func (d delegate) NodeMeta(int) []byte           { return encodeMeta(d.m.view.selfProcess()) }
-func (delegate) NotifyMsg([]byte)                {}
-func (delegate) GetBroadcasts(int, int) [][]byte { return nil }
-func (delegate) LocalState(bool) []byte          { return nil }
-func (delegate) MergeRemoteState([]byte, bool)   {}
+func (d delegate) NodeMeta(int) []byte         { return encodeMeta(d.m.view.selfProcess()) }
+func (delegate) NotifyMsg([]byte)              {}
+func (delegate) LocalState(bool) []byte        { return nil }
+func (delegate) MergeRemoteState([]byte, bool) {}
 
 // NotifyAlive refuses malformed metadata and removed nodes before memberlist records them.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
@@ -299,12 +302,14 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 func (d delegate) NotifyJoin(n *memberlist.Node) { d.NotifyUpdate(n) }
 
 func (d delegate) NotifyUpdate(n *memberlist.Node) {
+	d.m.news.record()
 	if p, err := parseMeta(n.Meta); err == nil {
 		d.m.view.observe(p, false)
 	}
 }
 
 func (d delegate) NotifyLeave(n *memberlist.Node) {
+	d.m.news.record()
 	d.m.view.markSuspect(n.Name)
 	select {
 	case d.suspected <- struct{}{}:

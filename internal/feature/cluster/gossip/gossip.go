@@ -50,6 +50,9 @@ type Config struct {
 	// FindAddress returns a further address at which to look for a missing member, or the zero
 	// value. It need not be trusted, because the link authenticates the member. It may be nil.
 	FindAddress func(node.ID) netip.AddrPort
+	// IsLinked reports whether a connection with heartbeats is open to a member, whose end the caller
+	// passes to [Members.ReportLostLink]. An idle cluster then needs few probes. It may be nil.
+	IsLinked func(node.ID) bool
 	// MaxRTT is the longest round-trip time between nodes. A lost host is detected after about 12
 	// times as long. Default: 100 ms.
 	MaxRTT time.Duration
@@ -75,6 +78,10 @@ type Members struct {
 	wake    chan struct{} // this node's state or roster has changed
 	agent   atomic.Pointer[agent]
 	logRate *rate.Limiter // of malformed messages, which anyone can cause
+
+	news      activity // memberlist may have something to gossip
+	lostLinks activity
+	watchers  atomic.Int32 // callers of KeepProbing
 
 	rotation  sync.Mutex
 	malformed atomic.Uint64

@@ -86,7 +86,7 @@ func (n *testNode) start(t *testing.T) *testNode {
 }
 
 // startCluster starts the nodes a, b and c.
-func startCluster(t *testing.T) (a, b, c *testNode) {
+func startCluster(t *testing.T, adjust ...func(*Config)) (a, b, c *testNode) {
 	t.Parallel()
 	ca := must.GetOrPanic(pki.NewAuthority())
 	var nodes []*testNode
@@ -99,7 +99,7 @@ func startCluster(t *testing.T) (a, b, c *testNode) {
 		}
 		must.GetOrPanic(roster.Create(dir, state))
 		must.GetOrPanic(0, identity.Save(dir))
-		nodes = append(nodes, openNode(t, dir).start(t))
+		nodes = append(nodes, openNode(t, dir, adjust...).start(t))
 	}
 	waitForView(t, "a=alive b=alive c=alive", nodes...)
 	return nodes[0], nodes[1], nodes[2]

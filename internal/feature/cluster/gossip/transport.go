@@ -61,6 +61,7 @@ func (t *transport) readDatagrams() {
 			// a datagram whose version was changed to 0.
 			t.m.dropMalformed(fmt.Sprintf("datagram from %s is not gossip of this cluster", from))
 		default:
+			t.m.news.record()
 			select {
 			case t.packets <- &memberlist.Packet{Buf: bytes.Clone(buf[:n]), From: from, Timestamp: time.Now()}:
 			case <-t.ctx.Done():
@@ -99,6 +100,7 @@ func (t *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 func (t *transport) WriteToAddress(b []byte, addr memberlist.Address) (time.Time, error) {
 	to, err := netip.ParseAddrPort(addr.Addr)
 	if err == nil && t.ctx.Err() == nil {
+		t.m.news.record()
 		_, _ = t.m.cfg.Socket.WriteToUDPAddrPort(b, to)
 	}
 	return time.Now(), err

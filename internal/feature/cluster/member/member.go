@@ -128,7 +128,7 @@ func Open(cfg Config) (*Member, error) {
 	m.Members = gossip.New(gossip.Config{
 		Self:     node.Info{Version: cfg.Version, Region: settings.Region, Zone: settings.Zone, WitnessOnly: settings.WitnessOnly, Link: addr},
 		Identity: m.identity, Roster: m.roster, Links: m.Links, Socket: m.sockets.udp, FindAddress: m.witness.FindAddress,
-		Load: m.measureLoad, Database: cfg.Database.id, MaxRTT: time.Duration(settings.MaxRTTMs) * time.Millisecond, Log: cfg.Log,
+		IsLinked: m.isLinked, Load: m.measureLoad, Database: cfg.Database.id, MaxRTT: time.Duration(settings.MaxRTTMs) * time.Millisecond, Log: cfg.Log,
 	})
 	m.Redundancy = redundancy.NewMonitor(m.Links, m.Members.List, m.metrics)
 	m.joins = join.NewServer(join.Config{

@@ -18,6 +18,7 @@ var errPeerFailed = errors.New("the node has failed")
 func onPeerFailure(members *gossip.Members, peer node.ID, f func()) (stop func()) {
 	ctx, stop := context.WithCancel(context.Background())
 	go func() {
+		defer members.KeepProbing()()
 		for wasRunning := false; ctx.Err() == nil; {
 			changed := members.Changed()
 			n, _ := members.Get(peer)

@@ -62,6 +62,7 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 		},
 		IsCutOff: func() bool { return r.routing.IsCutOff() },
 		Lost: func(id node.ID) {
+			m.Members.ReportLostLink()
 			if r.routing != nil && r.routing.NodeLost != nil {
 				r.routing.NodeLost(id)
 			}
@@ -85,6 +86,10 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 	obs.Expose(m.metrics, "sotto_cluster", func() (replica.Stats, error) { return r.manager.Stats(), nil })
 	m.replicas = r
 	return nil
+}
+
+func (m *Member) isLinked(id node.ID) bool {
+	return m.replicas != nil && replica.NewDatabaseHandler(m.replicas.manager).IsConnected(id)
 }
 
 // Drains returns the admin API's view of the drains of all nodes.

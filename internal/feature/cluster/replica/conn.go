@@ -78,6 +78,11 @@ func (c *conn) read(handle func(*conn, *message) *message, wg *sync.WaitGroup) e
 			return err
 		}
 		if first {
+			if handle == nil {
+				c.mu.Lock()
+				c.adjustWakeups()
+				c.mu.Unlock()
+			}
 			close(c.greeted)
 		}
 		switch {

@@ -3,6 +3,8 @@ package replica
 import (
 	"errors"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
 // A peer fails in one of three ways, each with its own signal:
@@ -39,7 +41,7 @@ func (c *conn) monitor() error {
 		case c.out <- heartbeatFrame:
 		default: // other frames are on their way
 		}
-		interval := slowHeartbeat
+		interval := cadence.ComputeDelay(slowHeartbeat)
 		if c.roles.Load() > 0 || !acks.since.IsZero() {
 			interval = fastHeartbeat
 		}

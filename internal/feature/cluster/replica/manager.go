@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -66,7 +67,7 @@ func New(cfg Config) (*Manager, error) {
 func (m *Manager) Run(ctx context.Context) error {
 	var connections sync.WaitGroup
 	connections.Go(func() { m.peers.run(m.ctx) })
-	for run.Sleep(ctx, orphanTimeout/10) {
+	for cadence.Await(ctx, orphanTimeout/10) {
 		m.standbys.expire(time.Now())
 		m.witness.expire(time.Now())
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
 const (
@@ -83,7 +83,7 @@ func (k *Keys) Distribute(ctx context.Context, peers func() []node.Info, send fu
 		incarnation uint64
 		key         Key
 	}
-	for delivered := map[node.ID]delivery{}; run.Sleep(ctx, reviewInterval); {
+	for delivered := map[node.ID]delivery{}; cadence.Await(ctx, reviewInterval); {
 		key := k.refresh()
 		for _, peer := range peers() {
 			if due := (delivery{peer.Incarnation, key}); delivered[peer.ID] != due {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
 var (
@@ -52,12 +53,10 @@ const changePollInterval = time.Second
 // PollChanges wakes the callers of WaitForChange when another instance publishes a change, until the
 // context ends. They are unauthenticated and may be many, so they do not poll the database themselves.
 func (s *Core) PollChanges(ctx context.Context) error {
-	tick := time.NewTicker(changePollInterval)
-	defer tick.Stop()
 	var seen int64
 	for {
 		select {
-		case <-tick.C:
+		case <-cadence.After(changePollInterval):
 		case <-ctx.Done():
 			return nil
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
 const (
@@ -57,7 +57,7 @@ func (g *Registry) readServices(ctx context.Context, nodes []string) (all []stri
 func (h *Hub) RegisterServices(ctx context.Context) error {
 	g := h.cfg.Registry
 	var stored []string // nil until the first write
-	for run.Sleep(ctx, registryInterval) {
+	for cadence.Await(ctx, registryInterval) {
 		found, err := h.newRoute(false).listServices(ctx, struct{}{})
 		if err != nil || stored != nil && slices.Equal(stored, found.Services) {
 			continue

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
 const (
@@ -125,7 +127,7 @@ func (p Peers) forward(ctx context.Context, node string, backlog *peer) {
 			err = p.Post(postCtx, node, body)
 			cancel()
 		}
-		ready, delay := backlog.ready, heartbeatInterval
+		ready, delay := backlog.ready, cadence.ComputeDelay(heartbeatInterval)
 		if err != nil {
 			p.Hub.mu.Lock()
 			backlog.pending.Resync = true

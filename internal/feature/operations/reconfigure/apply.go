@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -47,7 +48,7 @@ func (m *Manager) followChanges(ctx context.Context) {
 		}
 		var poll <-chan time.Time
 		if m.routing != nil || err != nil {
-			poll = time.After(pollInterval)
+			poll = cadence.After(pollInterval)
 		}
 		select {
 		case <-m.wake:

@@ -14,7 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
-	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/cadence"
 )
 
 const (
@@ -118,13 +118,13 @@ func (m *Manager) RunFailover(ctx context.Context) error {
 	var resuming sync.WaitGroup
 	defer resuming.Wait()
 	resuming.Go(func() {
-		for run.Sleep(ctx, announceInterval) {
+		for cadence.Await(ctx, announceInterval) {
 			for key, j := range f.listDue() {
 				f.reconcileJob(ctx, key, j)
 			}
 		}
 	})
-	for run.Sleep(ctx, announceInterval) {
+	for cadence.Await(ctx, announceInterval) {
 		f.announceJobs(ctx, m.Hub.ListJobs(ctx))
 	}
 	return nil
