@@ -21,10 +21,11 @@ func main() {
 
 // commands is the root of the command line.
 type commands struct {
-	Serve   turnonly.Command   `cmd:"" help:"Run the TURN relay, with no other port open."`
-	Ctl     ctlCommand         `cmd:"" help:"Issue credentials, and manage the allocations of a relay that runs with --admin."`
-	Config  cli.ConfigCommand  `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
-	Version cli.VersionCommand `cmd:"" help:"Print the version and the revision. The same as --version."`
+	Serve   turnonly.Command     `cmd:"" help:"Run the TURN relay, with no other port open."`
+	Test    turnonly.TestCommand `cmd:"" help:"Test a TURN relay over each transport from this machine, and name the cause of a failure."`
+	Ctl     ctlCommand           `cmd:"" help:"Issue credentials, and manage the allocations of a relay that runs with --admin."`
+	Config  cli.ConfigCommand    `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
+	Version cli.VersionCommand   `cmd:"" help:"Print the version and the revision. The same as --version."`
 }
 
 type ctlCommand struct {
