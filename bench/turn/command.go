@@ -34,6 +34,9 @@ const (
 	Coturn = "coturn"
 )
 
+// relayProgram is the server that is only a relay.
+const relayProgram = "sotto-turn"
+
 // The ways that packets take, and the orders that they come in.
 const (
 	Up   = "up"   // from clients to the peer
@@ -45,7 +48,7 @@ const (
 
 // Command is `sotto bench turn`.
 type Command struct {
-	Target      string        `enum:"sotto,coturn" default:"sotto" help:"Server to measure: sotto, or coturn (turnserver from apt)."`
+	Target      string        `enum:"sotto,coturn,sotto-turn" default:"sotto" help:"Server to measure: sotto, sotto-turn (beside this program or in PATH), or coturn (turnserver from apt)."`
 	Engine      string        `enum:"auto,tcx,xdp,batch,off" default:"auto" help:"Relay engine of sotto (turn.engine)."`
 	Clients     int           `default:"20" help:"Number of clients, each with one allocation and one channel."`
 	Rate        int           `default:"20000" help:"Total packets per second."`
@@ -54,9 +57,10 @@ type Command struct {
 	Families    []string      `enum:"ipv4,ipv6" default:"ipv4,ipv6" help:"Address families to measure."`
 	Orders      []string      `enum:"interleaved,bursts" default:"interleaved" help:"Packet order: interleaved (one packet per client in turn) or bursts (eight per client)."`
 	Duration    time.Duration `default:"2s" help:"Measurement time for each combination."`
-	Beside      string        `placeholder:"NAME" help:"Baseline that alternates with the target under each load: coturn, a sotto engine (tcx, xdp, batch, off), or the path of another sotto binary."`
+	Beside      string        `placeholder:"NAME" help:"Baseline that alternates with the target under each load: coturn, sotto-turn, a sotto engine (tcx, xdp, batch, off), or the path of another sotto binary."`
 	Runs        int           `default:"1" help:"Runs per load; the medians are reported."`
 	Allocations int           `default:"1000" help:"Allocations to create for measuring memory per allocation and allocation rate; 0 skips this."`
+	Settle      time.Duration `default:"500ms" help:"Time between the last allocation and the reading of memory."`
 	Frames      int           `default:"1000000" help:"Frames that the kernel generates for XDP to drop or relay, which measures the relay without sockets; 0 skips this. Requires root."`
 	Loopback    bool          `help:"Measure on loopback even when running as root."`
 	Offloads    bool          `help:"Enable checksum and segmentation offloads on the devices between namespaces. The kernel engine does not relay such packets."`
@@ -121,6 +125,15 @@ func (c *Command) subject(name string) (subject, error) {
 			return subject{}, fmt.Errorf("bench: coturn is not installed (apt-get install coturn): %w", err)
 		}
 		s.target, s.binary = Coturn, file
+	case relayProgram:
+		file, err := exec.LookPath(filepath.Join(filepath.Dir(c.Server), relayProgram))
+		if err != nil {
+			file, err = exec.LookPath(relayProgram)
+		}
+		if err != nil {
+			return subject{}, fmt.Errorf("bench: sotto-turn is not beside this program: %w", err)
+		}
+		s.target, s.binary = relayProgram, file
 	case "tcx", "xdp", "batch", "off":
 		s.name, s.engine = "sotto "+name, name
 	case Sotto:
@@ -157,6 +170,7 @@ func (r *Result) Text() string {
 		if r.Allocations > 0 {
 			fmt.Fprintf(&b, ", per allocation with one channel: memory %s, CPU %s; %.0f allocations per second",
 				report.FormatGrowth(kilobytes(s.RSSPerAllocation), s.RSSPerAllocation, r.Allocations), microseconds(s.ServerCPUNSPerAllocation), s.AllocationsPerSecond)
+			fmt.Fprintf(&b, "\n  with %d allocations: %s", r.Allocations, s.formatMemory())
 		}
 		b.WriteString("\n")
 	}
@@ -167,7 +181,7 @@ func (r *Result) Text() string {
 			s := &l.Servers[i]
 			ratio := ""
 			if i == 0 && len(l.Servers) > 1 {
-				ratio = fmt.Sprintf(" ×%.2f", l.Ratio)
+				ratio = fmt.Sprintf(" ×%.2f, with endpoints ×%.2f", l.Ratio, l.WholeRatio)
 			}
 			fmt.Fprintf(w, "%s\t%s\t%.0f\t%.1f %%\t%d\t%s%s\t%.0f %%\t%.2f\t%.2f, %.2f ms\n", l.Label(), s.Server, s.PacketsPerSecond, 100*s.LoadReachedRatio,
 				s.PacketsLost, s.spread(), ratio, 100*s.ServerSystemRatio, s.EndsCPUNSPerPacket/1e3, s.LatencyP50*1e3, s.LatencyP99*1e3)

@@ -81,7 +81,7 @@ func measure(ctx context.Context, c *Command, subjects []subject, tell func(form
 // start starts a server, over one family.
 func (r *run) start(ctx context.Context, family string, i int) (addresses, *server, error) {
 	a := r.place.addresses(family)
-	s, err := start(ctx, r.place, a, r.subjects[i], i)
+	s, err := start(ctx, r.place, a, r.subjects[i], i, r.command.Allocations)
 	if err != nil {
 		return a, nil, err
 	}
@@ -183,13 +183,20 @@ func (r *run) memory(ctx context.Context, i int) (err error) {
 	}
 	defer leave(seats)
 	took := time.Since(begin)
+	if err := r.sendIndications(ctx, a, seats); err != nil {
+		return err
+	}
 	after, ranThen, err := r.rest(ctx, s)
+	if err != nil {
+		return err
+	}
+	memory, err := proc.ReadMemory(s.PID)
 	if err != nil {
 		return err
 	}
 	n := float64(r.command.Allocations)
 	out := &r.result.Servers[i]
-	out.RSS = before.RSS
+	out.RSS, out.LoadedRSS, out.LoadedAnonymous, out.LoadedEBPF = before.RSS, after.RSS, memory.Anonymous, memory.EBPF
 	out.AllocationsPerSecond = n / took.Seconds()
 	out.RSSPerAllocation = float64(after.RSS-before.RSS) / n
 	out.ServerCPUNSPerAllocation = float64(ranThen-ran) / n
@@ -197,9 +204,33 @@ func (r *run) memory(ctx context.Context, i int) (err error) {
 	return nil
 }
 
+// sendIndications has the server send each client a Data indication, as during ICE, so that the
+// memory of that path counts.
+func (r *run) sendIndications(ctx context.Context, a addresses, clients []*seat) error {
+	peer, err := r.peer(ctx, a) // no channel is bound to its port
+	if err != nil {
+		return err
+	}
+	defer peer.Close()
+	for group := range slices.Chunk(clients, together) {
+		for _, c := range group {
+			if _, err := peer.WriteToUDPAddrPort(make([]byte, 100), c.relayed); err != nil {
+				return fmt.Errorf("bench: send to a relayed address: %w", err)
+			}
+		}
+		for _, c := range group {
+			_ = c.conn.SetReadDeadline(time.Now().Add(sendings * answerWithin))
+			if _, err := c.conn.Read(c.in); err != nil {
+				return fmt.Errorf("bench: receive a Data indication: %w", err)
+			}
+		}
+	}
+	return nil
+}
+
 // rest lets the server come to rest and reads what it holds.
 func (r *run) rest(ctx context.Context, s *server) (proc.Usage, time.Duration, error) {
-	wait := time.NewTimer(settling)
+	wait := time.NewTimer(max(settling, r.command.Settle))
 	defer wait.Stop()
 	select {
 	case <-wait.C:

@@ -40,7 +40,8 @@ func whole(t *testing.T, c Command) {
 		t.Errorf("%+v", r)
 	}
 	for i, s := range r.Servers {
-		if want := []string{c.Target, c.Beside}[i]; s.Server != want || s.Engine == "" || s.AllocationsPerSecond <= 0 || s.ServerCPUNSPerAllocation <= 0 || s.RSS <= 0 {
+		if want := []string{c.Target, c.Beside}[i]; s.Server != want || s.Engine == "" || s.AllocationsPerSecond <= 0 || s.ServerCPUNSPerAllocation <= 0 || s.RSS <= 0 ||
+			s.LoadedAnonymous <= 0 || s.LoadedRSS <= s.LoadedAnonymous || s.Engine == "tcx" && s.LoadedEBPF <= 0 {
 			t.Errorf("%+v", s)
 		}
 	}
@@ -82,6 +83,8 @@ func TestRun(t *testing.T) {
 			c.Loopback, c.Server = loopback, binary
 			if loopback {
 				c.Orders = []string{Bursts}
+			} else {
+				c.Target, c.Server = relayProgram, lab.Program(t, relayProgram)
 			}
 			if suite.Selected(suite.Tools) {
 				suite.RequireTool(t, "turnserver")

@@ -33,7 +33,7 @@ func (r *Result) Page() report.Page {
 	if r.Allocations > 0 {
 		t := report.Table{Title: fmt.Sprintf("Cost per allocation with one channel (%d allocations)", r.Allocations), Head: []string{"", "memory", "server CPU", "allocations/s"}}
 		for _, s := range r.Servers {
-			memory := report.Cell{Text: report.FormatGrowth(kilobytes(s.RSSPerAllocation), s.RSSPerAllocation, r.Allocations), Small: fmt.Sprintf("%.1f MB at start", float64(s.RSS)/1e6)}
+			memory := report.Cell{Text: report.FormatGrowth(kilobytes(s.RSSPerAllocation), s.RSSPerAllocation, r.Allocations), Small: fmt.Sprintf("%.1f MB at start, then %s", float64(s.RSS)/1e6, s.formatMemory())}
 			if s.Server == Sotto && report.IsGrowthMeasurable(s.RSSPerAllocation, r.Allocations) {
 				memory.Mark = mark(s.RSSPerAllocation <= MostRSS)
 			}

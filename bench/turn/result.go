@@ -47,6 +47,15 @@ type Server struct {
 	ServerCPUNSPerAllocation float64 `json:"server_cpu_ns_per_allocation"`
 	RSSPerAllocation         float64 `json:"rss_bytes_per_allocation"`
 	RSS                      int64   `json:"rss_bytes"` // before there were any
+	// The memory with all allocations: resident, the anonymous part of that, and eBPF objects.
+	LoadedRSS       int64 `json:"loaded_rss_bytes"`
+	LoadedAnonymous int64 `json:"loaded_anonymous_bytes"`
+	LoadedEBPF      int64 `json:"loaded_ebpf_bytes"`
+}
+
+func (s Server) formatMemory() string {
+	return fmt.Sprintf("%.1f MB resident (%.1f MB anonymous) and %.1f MB of eBPF objects",
+		float64(s.LoadedRSS)/1e6, float64(s.LoadedAnonymous)/1e6, float64(s.LoadedEBPF)/1e6)
 }
 
 // Load is one kind of packets, and how the servers fared.
@@ -68,6 +77,11 @@ type Load struct {
 // as a share of coturn's and its ends'; 0: nothing is aimed at.
 func (r *Result) Aim(l *Load) (server, whole float64) {
 	switch {
+	case len(r.Servers) == 2 && r.Servers[0].Server == relayProgram && r.Servers[1].Server == Coturn:
+		if engine := r.Servers[0].Engine; engine == "tcx" || engine == "xdp" {
+			return 0, 0.6
+		}
+		return 0, 0.9
 	case len(r.Servers) < 2 || r.Servers[0].Server != Sotto || r.Servers[1].Server != Coturn || len(l.Servers) < 2:
 		return 0, 0
 	case r.Servers[0].Engine == "tcx" || r.Servers[0].Engine == "xdp":

@@ -31,8 +31,8 @@ relay_addresses = ["%s"]
 realm = "` + realm + `"
 users = ["` + username + ":" + password + `"]
 allow_peers = ["198.18.0.0/15", "2001:db8::/32", "127.0.0.0/8", "::1/128"]
-allocations = 100000
-user_allocations = 100000
+allocations = %[3]d
+user_allocations = %[3]d
 `
 
 // server is a running one.
@@ -43,7 +43,7 @@ type server struct {
 }
 
 // start runs a server on the machine that is meant for it.
-func start(ctx context.Context, p *place, a addresses, what subject, number int) (*server, error) {
+func start(ctx context.Context, p *place, a addresses, what subject, number, allocations int) (*server, error) {
 	at := netip.AddrPortFrom(a.listen, uint16(standardPort+number))
 	if p.server == nil {
 		port, err := freePort(a.listen)
@@ -55,12 +55,13 @@ func start(ctx context.Context, p *place, a addresses, what subject, number int)
 	if what.target == Coturn {
 		return startCoturn(ctx, p, at, a, what.binary)
 	}
-	config := fmt.Sprintf(relaying, at, a.relay)
+	// The quota sizes the eBPF maps, so it is the default unless the clients' fair share needs more.
+	config := fmt.Sprintf(relaying, at, a.relay, max(10000, 3*allocations))
 	if what.engine != "auto" { // which older builds do not know the key for
 		config += fmt.Sprintf("engine = %q\n", what.engine)
 	}
 	s, err := child.Start(ctx, child.Options{
-		Binary: what.binary, Public: a.relay.String(), Config: config, Inside: func(f func()) { in(p.server, f) },
+		Binary: what.binary, RelayOnly: what.target == relayProgram, Public: a.relay.String(), Config: config, Inside: func(f func()) { in(p.server, f) },
 	})
 	if err != nil {
 		return nil, err

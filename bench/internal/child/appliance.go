@@ -50,6 +50,13 @@ domain = ""
 level = "warn"
 `
 
+// relayConfiguration replaces it for sotto-turn.
+const relayConfiguration = `
+server.admin_listen = "127.0.0.1:0"
+media.public_addresses = ["%s"]
+log.level = "warn"
+`
+
 // Options are what a bench may change of an appliance.
 type Options struct {
 	Binary  string
@@ -63,6 +70,8 @@ type Options struct {
 	DefaultLoudest bool
 	// Unprivileged runs the appliance as the user nobody if this process is root.
 	Unprivileged bool
+	// RelayOnly says that Binary is sotto-turn.
+	RelayOnly bool
 	// Env holds further environment variables, as "NAME=value".
 	Env []string
 	// Inside calls a function where the appliance is to run, in a namespace for instance; nil: here.
@@ -93,17 +102,20 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 		s.Process, err = Run(func(dir string) (*exec.Cmd, error) {
 			data = filepath.Join(dir, "data")
 			file := filepath.Join(dir, "sotto.toml")
-			if err := os.WriteFile(file, append(fmt.Appendf(nil, configuration, cmp.Or(o.Public, "127.0.0.1"), max(100, o.People), media), o.Config...), 0o600); err != nil {
+			args, public := []string{"serve", "-config", file, "-data", data}, cmp.Or(o.Public, "127.0.0.1")
+			if o.RelayOnly {
+				return exec.Command(o.Binary, append(args, "--admin")...), os.WriteFile(file, append(fmt.Appendf(nil, relayConfiguration, public), o.Config...), 0o600)
+			}
+			if err := os.WriteFile(file, append(fmt.Appendf(nil, configuration, public, max(100, o.People), media), o.Config...), 0o600); err != nil {
 				return nil, err
 			}
-			args := []string{"serve", "-config", file, "-data", data}
 			if o.Profile != "" {
 				args = append(args, "-cpu-profile", o.Profile)
 			}
 			cmd := exec.Command(o.Binary, args...)
 			// A benchmark must get the load that it asks for. Older releases would refuse the key in the file.
 			cmd.Env = slices.Concat([]string{"SOTTO_MEDIA_SHED_LOAD=false"}, o.Env, os.Environ())
-			if cmp.Or(o.Public, "127.0.0.1") == "127.0.0.1" { // loopback needs no tc programs on the host's devices
+			if public == "127.0.0.1" { // loopback needs no tc programs on the host's devices
 				cmd.Env = append(cmd.Env, "SOTTO_MEDIA_KERNEL_FAN_OUT=false")
 			}
 			if o.Unprivileged && os.Geteuid() == 0 {
