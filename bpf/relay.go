@@ -46,14 +46,19 @@ type Relay struct {
 }
 
 // NewRelay loads the relay for as many keys. It relays nothing until it is attached.
-func NewRelay(keys int) (*Relay, error) {
+func NewRelay(keys int) (*Relay, error) { return newRelay(keys, keys) }
+
+// NewTCXRelay is NewRelay without the table of neighbors, which only XDP reads.
+func NewTCXRelay(keys int) (*Relay, error) { return newRelay(keys, 0) }
+
+func newRelay(keys, neighbors int) (*Relay, error) {
 	spec, err := loadRelay()
 	if err != nil {
 		return nil, fmt.Errorf("bpf: parse relay object: %w", err)
 	}
 	spec.Maps["flows"].MaxEntries = uint32(keys)
 	spec.Maps["traffic"].MaxEntries = uint32(keys)
-	spec.Maps["neighbours"].MaxEntries = uint32(keys + 1)
+	spec.Maps["neighbours"].MaxEntries = uint32(neighbors + 1)
 	r := &Relay{links: map[int]link.Link{}, early: map[int]link.Link{}}
 	if err := spec.LoadAndAssign(&r.objects, nil); err != nil {
 		return nil, fmt.Errorf("bpf: load relay: %w", err)

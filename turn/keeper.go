@@ -347,7 +347,7 @@ func (k *keeper) reconcile() {
 	}
 	k.begin()
 	defer k.work.Unlock()
-	var live []Flow
+	live := make([]Flow, 0, k.server.offloaded.Load())
 	for _, a := range k.server.table.all() {
 		for _, c := range a.bound() {
 			a.mu.Lock()

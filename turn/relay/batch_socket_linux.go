@@ -301,6 +301,13 @@ func (p *Peers) ReadFrom(b []byte) (int, net.Addr, error) {
 	return n, net.UDPAddrFromAddrPort(from), nil
 }
 
+// AwaitDatagram returns when ReadFrom would not block, so that an idle reader needs no buffer.
+func (p *Peers) AwaitDatagram() {
+	p.box.mu.Lock()
+	defer p.box.mu.Unlock()
+	p.box.awaitDatagram()
+}
+
 // WriteTo sends a datagram.
 func (p *Peers) WriteTo(b []byte, to net.Addr) (int, error) {
 	a, ok := to.(*net.UDPAddr)

@@ -65,7 +65,11 @@ func newKernel(flows int, early bool) (*Kernel, error) {
 }
 
 func (e *Kernel) open(early bool) (err error) {
-	if e.kernel, err = bpf.NewRelay(int(e.limit)); err != nil {
+	load := bpf.NewTCXRelay
+	if early {
+		load = bpf.NewRelay
+	}
+	if e.kernel, err = load(int(e.limit)); err != nil {
 		return fmt.Errorf("relay: %w", err)
 	}
 	if e.routes, err = newRoutes(); err != nil {
@@ -234,7 +238,7 @@ func (e *Kernel) Reconcile(live []Flow) {
 	if e.closed {
 		return
 	}
-	alive, keep := map[Flow]bool{}, map[bpf.Key]bool{}
+	alive, keep := make(map[Flow]bool, len(live)), make(map[bpf.Key]bool, 2*len(live))
 	for _, f := range live {
 		f = f.unmapped()
 		alive[f] = true

@@ -48,13 +48,18 @@ func (m *mailbox) put(from netip.AddrPort, data []byte, count *atomic.Uint64) bo
 	return true
 }
 
+// awaitDatagram is called with the lock.
+func (m *mailbox) awaitDatagram() {
+	for len(m.queue) == 0 && !m.closed {
+		m.some.Wait()
+	}
+}
+
 // get waits for a datagram and copies what b holds of it.
 func (m *mailbox) get(b []byte) (int, netip.AddrPort, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for len(m.queue) == 0 && !m.closed {
-		m.some.Wait()
-	}
+	m.awaitDatagram()
 	if m.closed {
 		return 0, netip.AddrPort{}, net.ErrClosed
 	}

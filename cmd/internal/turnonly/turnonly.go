@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/capability"
+	"github.com/sotto-edge/sotto/internal/system/idlememory"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -61,10 +62,12 @@ func serve(ctx context.Context, opts daemon.Options, withAdmin bool) (err error)
 	p.group = run.NewGroup(ctx)
 	if err = p.start(public, withAdmin); err == nil {
 		p.dropCapabilities()
+		idlememory.ReleaseStartup()
 		err = p.announce(lock)
 	}
 	if err == nil {
 		daemon.NotifyReady(opts.Version, p.log)
+		idlememory.LimitHeadroom(p.group.Context())
 		<-p.group.Context().Done()
 	}
 	return errors.Join(daemon.ExplainLowPort(err), p.stop())

@@ -94,7 +94,7 @@ func (e engine) share(port turn.Socket) turn.Socket {
 const (
 	filterRate    = 100
 	filterBurst   = 500
-	filterSources = 65536
+	filterSources = 8192 // preallocated; the table evicts the least recently seen, and so keeps those that flood
 )
 
 const (
