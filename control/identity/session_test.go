@@ -384,6 +384,28 @@ func TestRefresh(t *testing.T) {
 	})
 }
 
+func TestRefreshIsRepeatedAfterAnOutage(t *testing.T) {
+	each(t, func(r *rig) {
+		alice := r.first()
+		refreshLater := func(s wire.Session) wire.Session {
+			r.execute(`UPDATE id_device SET rotated = rotated - 3600000000`)
+			return must.Get(r.with(alice.key).Resume(r.Context(), s))(r)
+		}
+		held := must.Get(alice.Session(r.Context()))(r)
+		refreshLater(held) // two responses are lost
+		refreshLater(held)
+		held = refreshLater(refreshLater(held))
+
+		copied := refreshLater(held)
+		refreshLater(held)
+		_, err := r.with(alice.key).Resume(r.Context(), copied)
+		r.refused(err, 401, wire.CodeStrange)
+		if got := r.last().Reason; got != string(identity.CauseSpent) {
+			r.Errorf("a replaced token: audit has %q", got)
+		}
+	})
+}
+
 func TestRefreshTokenAheadOfRestoredDatabase(t *testing.T) {
 	r := start(t, newDatabase(t, storetest.SQLite))
 	alice := r.first()

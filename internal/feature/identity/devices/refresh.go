@@ -22,9 +22,14 @@ const refreshPrefix = "sf1."
 
 var mac64 = base64.RawURLEncoding.Strict()
 
-// retryWindow is how long the previous refresh token is accepted while its successor is unused,
-// because the response may have been lost.
+// retryWindow is how long the previous refresh token returns the same unused successor, because the response
+// may have been lost. A later retry, as after an outage, replaces that successor, whose use then reveals a copy.
 const retryWindow = time.Minute
+
+var (
+	selectPrevious = core.Domain.Query(`SELECT CASE WHEN retried_to = generation THEN retried_from ELSE generation - 1 END FROM id_device WHERE id = ?`)
+	recordRetry    = core.Domain.Query(`UPDATE id_device SET retried_from = ?, retried_to = generation WHERE id = ?`)
+)
 
 // RefreshAuthorizer decides whether a device may be refreshed by the sender of a request. It may set
 // the scope of the device and relax the policy for the next tokens.
@@ -46,6 +51,10 @@ func (s *Sessions) Refresh(ctx context.Context, key token.ProofKey, text string,
 		if err == nil {
 			err = authorize(tx, &d, &p, e)
 		}
+		var previous int64
+		if err == nil && generation < d.Generation {
+			err = tx.One(selectPrevious, []any{d.ID}, &previous)
+		}
 		if err != nil {
 			return err
 		}
@@ -66,7 +75,16 @@ func (s *Sessions) Refresh(ctx context.Context, key token.ProofKey, text string,
 			if _, err := tx.Exec(rotateDevice, d.Generation, store.Micros(now), d.Seen, d.ID); err != nil {
 				return err
 			}
-		case generation == d.Generation-1 && now.Sub(store.Time(d.Rotated)) <= retryWindow: // a retry gets the same refresh token
+		case generation == previous && now.Sub(store.Time(d.Rotated)) <= retryWindow: // a retry gets the same refresh token
+		case generation == previous && !d.IsApplication():
+			// Skipping a generation makes the replaced token invalid at the instances of earlier releases too.
+			d.Generation, d.Seen = d.Generation+2, findLastActivity(d, now, reportedIdle)
+			if _, err := tx.Exec(rotateDevice, d.Generation, store.Micros(now), d.Seen, d.ID); err != nil {
+				return err
+			}
+			if _, err := tx.Exec(recordRetry, generation, d.ID); err != nil {
+				return err
+			}
 		default:
 			if err := s.SignOut(tx, d); err != nil {
 				return err

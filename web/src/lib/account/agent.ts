@@ -285,8 +285,7 @@ export class Agent {
   }
 
   /**
-   * Refreshes the tokens if the device policy that came with them is outdated. Refreshing at every
-   * load would risk the session, which ends if a closed page has lost the new refresh token.
+   * Refreshes the tokens if the device policy that came with them is outdated.
    */
   async checkDevicePolicy(): Promise<void> {
     if (!this.kept) return;
