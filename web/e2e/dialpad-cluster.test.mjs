@@ -9,7 +9,7 @@ import { after, before, test } from 'node:test'
 import { officerFlags, runKms } from './approval.mjs'
 import { prompt } from './calls.mjs'
 import { DeskPhone, deskTone, hears, makeMicrophoneFile } from './deskphone.mjs'
-import { chromium, root, until } from './lab.mjs'
+import { chromium, pictures, root, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 import { needsTool } from './require.mjs'
 import { buildRig, forwardPort, startRig } from './rig.mjs'
@@ -51,9 +51,9 @@ before(async () => {
   await ctl('policy', 'set', 'region=US', 'countries=US')
   await ctl('trunks', 'set', 'carrier', 'address=198.18.0.1:5070', 'networks=198.18.0.1/32', 'transport=udp', 'srtp=none')
   await ctl('routes', 'set', 'out', 'direction=outbound', 'number=+', 'trunks=carrier')
-  await ctl('calling', 'set', 'ringSeconds=120', 'emergencyTrunks=carrier', 'emergencyCallback=+12025550100')
+  await ctl('calling', 'set', 'ringSeconds=120', 'emergencyTrunks=carrier', 'emergencyNumbers=933', 'emergencyCallback=+12025550100')
   await ctl('extensions', 'set', '201', `user=${alice.email}`, 'number=+12025550101')
-  await carrier.start(['+12025550199', '911'].map((user) => `<sip:${user}@198.18.0.1>;regint=0`).join('\n'), 5070)
+  await carrier.start(['+12025550199', '911', '933'].map((user) => `<sip:${user}@198.18.0.1>;regint=0`).join('\n'), 5070)
   await alice.page.click('.shell-nav a[href="/calls"]')
 }, options)
 
@@ -110,6 +110,7 @@ test('a public call has the caller ID and the digits after a comma, and survives
 test('an emergency call needs no database, also from a page that is loaded without it', options, async () => {
   await cluster.call('stop-database')
   await callCarrier('911')
+  await alice.see('.telephone-call', 'the server could listen')
   await alice.click('call-keypad')
   await alice.page.click('.telephone-call [data-key="5"]')
   assert.equal((await carrier.awaitEvent('CALL_DTMF_START')).param, '5')
@@ -121,4 +122,19 @@ test('an emergency call needs no database, also from a page that is loaded witho
   await carrier.hearsBrowser(false)
   carrier.send('hangup')
   await alice.page.waitForSelector('.telephone-call', { state: 'detached' })
+})
+
+test('a number that only the appliance calls an emergency number needs a confirmation for the fallback', options, async () => {
+  let streams = 0
+  alice.page.on('websocket', (socket) => { streams += Number(socket.url().endsWith('/emergency-call')) })
+  await alice.page.fill('.dial-pad input', '933')
+  await alice.click('dial')
+  await alice.see('.telephone-call', 'The usual connection is unavailable')
+  await alice.page.screenshot({ path: join(pictures, 'dialpad-fallback.png') })
+  assert.equal(streams, 0)
+  await alice.click('confirm-emergency')
+  await carrier.awaitEvent('CALL_INCOMING')
+  carrier.send('accept')
+  await talkAndHangUp()
+  assert.equal(streams, 1)
 })

@@ -19,6 +19,8 @@ export interface CallState {
   readonly muted: boolean;
   readonly held: boolean;
   readonly transferring: boolean;
+  /** The user must confirm an emergency before the call does without its room. */
+  readonly offersFallback?: boolean;
   /** Why the call has ended or, until then, why a transfer has failed. */
   readonly outcome: Outcome;
 }
@@ -27,7 +29,7 @@ export interface CallOptions {
   readonly party: Party;
   readonly isIncoming?: boolean;
   /** Any failure then tells the user to find another phone. */
-  readonly isEmergency?: boolean;
+  readonly emergency?: 'known' | 'claimed' | undefined;
   /** Lets an emergency call fall back to an EmergencyStream. */
   readonly emergencyPass?: string | undefined;
   /** Keys that the gateway sends after the answer, if its policy allows them. */
@@ -59,8 +61,8 @@ export class TelephoneCall {
     this.hooks = {
       joined: () => {
         this.cancelFallback();
-        this.update({ transferring: false }); // a transfer does not survive its gateway
-        this.transport.sendCommand({ held: this.state.get().held, postDial: options.keys ?? '' });
+        this.update({ transferring: false, offersFallback: false }); // a transfer does not survive its gateway
+        this.transport.sendCommand({ held: this.state.get().held, postDial: this.hasRoom ? options.keys ?? '' : '' });
       },
       status: (status) => this.applyStatus(status),
       ended: (outcome) => this.applyRemoteEnd(outcome),
@@ -82,7 +84,7 @@ export class TelephoneCall {
 
   connect(findId: () => Promise<string>): void {
     this.connection.open(async () => {
-      if (this.options.emergencyPass) this.fallbackTimer = setTimeout(() => this.openStream(), emergencySetupMs);
+      if (this.options.emergencyPass) this.fallbackTimer = setTimeout(() => this.fallBack(), emergencySetupMs);
       return this.id = await findId();
     }).catch((e: unknown) => this.handleRoomEnd({ reason: 'error', cause: failureOf(e).problem }));
   }
@@ -101,8 +103,8 @@ export class TelephoneCall {
 
   /** Makes way for another call. An unanswered outgoing one is canceled, because its callee would answer to a hold tone. */
   holdOrCancel(): void {
-    const { isIncoming, isEmergency } = this.options;
-    if (this.state.get().connectedAt || isIncoming || isEmergency) this.setHeld(true);
+    const { isIncoming, emergency } = this.options;
+    if (this.state.get().connectedAt || isIncoming || emergency) this.setHeld(true);
     else this.end();
   }
 
@@ -119,19 +121,29 @@ export class TelephoneCall {
   end(outcome: Outcome = { reason: '' }): void {
     this.cancelFallback();
     this.transport.close();
-    const isUnreached = this.options.isEmergency && !this.state.get().connectedAt && !['', 'transferred'].includes(outcome.reason);
+    const isUnreached = this.options.emergency && !this.state.get().connectedAt && !['', 'transferred'].includes(outcome.reason);
     this.update({ phase: 'ended', outcome: isUnreached ? { ...outcome, cause: 'emergency' } : outcome });
   }
 
   private handleRoomEnd(outcome: Outcome): void {
-    if (this.fallbackTimer !== undefined && outcome.reason) this.openStream();
-    else if (this.hasRoom) this.applyRemoteEnd(outcome);
+    if (this.fallbackTimer !== undefined && outcome.reason) {
+      this.fallBack();
+      this.connection.close(); // also while the user decides: the room may have an intruder
+    } else if (this.hasRoom) this.applyRemoteEnd(outcome);
   }
 
-  private openStream(): void {
+  private fallBack(): void {
+    if (this.options.emergency === 'known') this.openStream();
+    else this.update({ offersFallback: true });
+  }
+
+  /** The stream does not authenticate the gateway, so the appliance can listen to it. */
+  openStream(): void {
+    if (this.isOver || !this.hasRoom) return;
     this.cancelFallback();
     this.transport = new EmergencyStream(this.hooks, this.options.emergencyPass ?? '', this.options.party.number ?? '');
     this.connection.close();
+    this.update({ offersFallback: false });
     this.applyAudio();
   }
 
@@ -151,7 +163,7 @@ export class TelephoneCall {
     const isAnswer = phase === 'connected' && this.state.get().connectedAt === 0;
     if (phase === 'connected' && !isAnswer && party.number !== this.state.get().party.number) this.transferredNumber = party.number ?? '';
     this.update({
-      phase, ...(phase === 'connected' && { party }), ...(isAnswer && { connectedAt: Date.now() }), ...(outcome.reason && { outcome, transferring: false }),
+      phase, ...(phase === 'connected' && this.hasRoom && { party }), ...(isAnswer && { connectedAt: Date.now() }), ...(outcome.reason && { outcome, transferring: false }),
     });
   }
 

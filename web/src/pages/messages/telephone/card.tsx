@@ -7,6 +7,7 @@ import { Icon } from '../../../ui/components/icon';
 import { useInterval, useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
 import { d } from '../../../ui/text/dialpad';
+import { t as outageText } from '../../../ui/text/offline';
 import { ConsentDialog } from '../../meeting/encryption/consentdialog';
 import { PhoneAvatar } from '../../meeting/participants/phoneavatar';
 import type { TelephoneCall } from './call';
@@ -28,7 +29,7 @@ function useInitialFocus<T extends HTMLElement>() {
 }
 
 export function CallCard({ line, call }: Props): VNode {
-  const { phase, party, connectedAt, held, transferring, outcome } = useStore(call.state);
+  const { phase, party, connectedAt, held, transferring, offersFallback, outcome } = useStore(call.state);
   const session = useStore(call.connection.store);
   const [isCollapsed, setCollapsed] = useState(false);
   const element = useInitialFocus<HTMLElement>();
@@ -47,11 +48,22 @@ export function CallCard({ line, call }: Props): VNode {
           ? <IconButton icon="close" label={t('control.close')} action="dismiss-call" onClick={() => line.removeCall(call)} />
           : <IconButton icon="down" label={d('controls')} action="collapse-call" aria-expanded={!isCollapsed} onClick={() => setCollapsed(!isCollapsed)} />}
       </div>
+      {!isOver && offersFallback && <FallbackOffer call={call} />}
+      {!isOver && !call.hasRoom && <p class="help warn" role="alert">{outageText('emergencyFallback')}</p>}
       {!isOver && !isCollapsed && <CallControls line={line} call={call} />}
       {!isOver && session.own.microphone.problem && <p class="help warn" role="alert">{d('cause.microphone')}</p>}
       {!isOver && session.soundBlocked && <p class="help warn" role="alert">{d('soundBlocked')}</p>}
-      {!isOver && call.hasRoom && <ConsentDialog app={{ room: call.connection.room, leave: () => call.end() }} state={session} />}
+      {!isOver && call.hasRoom && !offersFallback && <ConsentDialog app={{ room: call.connection.room, leave: () => call.end() }} state={session} />}
     </section>
+  );
+}
+
+function FallbackOffer({ call }: Pick<Props, 'call'>): VNode {
+  return (
+    <>
+      <p class="help warn" role="alert">{outageText('offerFallback')}</p>
+      <Button variant="primary" action="confirm-emergency" onClick={() => call.openStream()}>{outageText('confirmEmergency')}</Button>
+    </>
   );
 }
 

@@ -11,6 +11,7 @@ import { openRecords } from '../../offline/records';
 import type { Shell } from '../shell';
 import { TelephoneCall } from './call';
 import type { CallOptions } from './call';
+import { classifyEmergency } from './emergencynumber';
 import { CallHistory } from './history';
 import type { CallRecord } from './history';
 import { parseDialString } from './number';
@@ -84,8 +85,8 @@ export class Line {
     const { number, keys } = parseDialString(text);
     if (!number || !await this.mayLeaveMeeting()) return;
     const request = { number, beside: consultsFor?.id };
-    const isEmergency = new RegExp(this.info.get().emergencyPattern ?? '^(?:112|911)$').test(number);
-    this.addCall({ party: { number }, keys, consultsFor, isEmergency, emergencyPass: isEmergency ? this.info.get().emergencyPass : undefined })
+    const emergency = classifyEmergency(number, this.info.get().emergencyPattern, navigator.languages);
+    this.addCall({ party: { number }, keys, consultsFor, emergency, emergencyPass: emergency && this.info.get().emergencyPass })
       .connect(async () => (await this.client.services.transport.call<CallRecord>('POST', '/phone/calls', request)).id);
   }
 

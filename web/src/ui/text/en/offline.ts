@@ -1,5 +1,8 @@
 export default {
   offline: 'Offline. Messages will be sent when you reconnect.',
+  emergencyFallback: 'This emergency call uses a backup connection, which the server could listen to. A call back may not ring here, so give another number.',
+  offerFallback: 'The usual connection is unavailable. In an emergency, use the backup connection. The server could listen to it.',
+  confirmEmergency: 'Place emergency call',
   'site.banner': 'Your site is cut off. Messages will be sent later.',
   'site.details': 'Details',
   'site.title': 'Your site has lost its link to the main site',

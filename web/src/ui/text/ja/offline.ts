@@ -2,6 +2,9 @@ import type english from '../en/offline';
 
 export default {
   offline: 'オフラインです。再接続後に送信します。',
+  emergencyFallback: 'この緊急通報は予備の経路を使うため、サーバー側で通話内容を聞かれる可能性があります。折り返しの電話を受けられないことがあるので、別の連絡先も伝えてください。',
+  offerFallback: '通常の経路で接続できません。緊急の場合は予備の経路で発信してください。サーバー側で通話内容を聞かれる可能性があります。',
+  confirmEmergency: '緊急通報として発信',
   'site.banner': '拠点間の接続が切れています。メッセージは復旧後に送信します。',
   'site.details': '詳細',
   'site.title': 'メイン拠点との接続が切れています',
