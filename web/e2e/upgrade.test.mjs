@@ -92,3 +92,11 @@ test('the original process stops the server and exits with its status', { timeou
   assert.equal(await server.gone, 0)
   await until('Ann notices', async () => (await people[0].state()).link !== 'open')
 })
+
+test('a server that has restarted without its database says so', { timeout }, async () => {
+  const [ann] = people
+  const error = { code: 'unavailable', message: "the server's database is unavailable" }
+  await ann.page.route('**/token', (route) => route.fulfill({ status: 503, headers: { 'retry-after': '5' }, json: { error } }))
+  server.child.kill('SIGTERM')
+  await ann.meets('body', 'The server cannot reach its database')
+})

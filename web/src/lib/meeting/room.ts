@@ -85,6 +85,7 @@ const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 // A delay below one second means that the meeting is changing nodes.
 const isBrief = ({ code, retryAfterMs }: Failure) => retryAfterMs > 0 && retryAfterMs < 1000 && code !== 'rate_limited';
 const isOverload = ({ code, retryAfterMs }: Failure) => retryAfterMs >= 1000 && ['unavailable', 'too_many', 'network'].includes(code);
+const isDatabaseOutage = ({ message }: Failure): boolean => message.includes('database is unavailable');
 
 export class Room {
   readonly sendConsent: SendConsent;
@@ -148,7 +149,7 @@ export class Room {
         const failure = failureOf(e);
         if (failure.code === 'lobby') pass = await this.knock();
         else if (isBrief(failure) && briefRetries++ < maxBriefRetries) await sleep(Math.max(failure.retryAfterMs, reconnectDelay(briefRetries, Math.random)));
-        else if (awaitCapacity && isOverload(failure)) await this.countDown(failure.retryAfterMs);
+        else if (awaitCapacity && isOverload(failure)) await this.countDown(failure);
         else if (failure.code === 'network' && Date.now() - startedAt > minTimeoutMs && timeouts++ < maxTimeoutRetries) trace('join timed out');
         else throw e;
       }
@@ -157,11 +158,11 @@ export class Room {
   }
 
   // Waits as long as an overloaded server has asked, and shows the remaining time.
-  private async countDown(ms: number): Promise<void> {
+  private async countDown(failure: Failure): Promise<void> {
     const stay = this.stay;
-    const until = Date.now() + ms * (1 + 0.2 * Math.random());
+    const until = Date.now() + failure.retryAfterMs * (1 + 0.2 * Math.random());
     for (let left = until - Date.now(); left > 0 && stay === this.stay; left = until - Date.now()) {
-      this.store.dispatch({ type: 'retryIn', seconds: Math.ceil(left / 1000) });
+      this.store.dispatch({ type: 'retryIn', seconds: Math.ceil(left / 1000), awaitsDatabase: isDatabaseOutage(failure) });
       await sleep(left % 1000 || 1000);
     }
     if (stay === this.stay) this.store.dispatch({ type: 'retryIn', seconds: 0 });
@@ -670,8 +671,9 @@ export class Room {
         trace('rejoin failed', failure.code);
         if (failure.code === 'room_closed') return this.over('ended');
         if (final.has(failure.code) || failure.problem === 'application_token' || Date.now() > until) return this.over('failed', failure.problem);
+        if (isDatabaseOutage(failure)) this.store.dispatch({ type: 'link', link: 'rejoining' }); // any restart is over
         // A restarting server is not overloaded, and the interface already says what it is doing.
-        if (isOverload(failure) && link !== 'closing') await this.countDown(failure.retryAfterMs);
+        if (isOverload(failure) && this.store.get().link !== 'closing') await this.countDown(failure);
         else await sleep(Math.max(failure.retryAfterMs, backoff(attempt, Math.random)));
       }
     }

@@ -81,6 +81,7 @@ export interface State {
   lobbyDisconnected: boolean; // likewise
   lobby: Lobby; // on the preview page, while a host has to let one in
   retryInSeconds: number; // until the next attempt to join an overloaded server; 0 if not waiting
+  awaitsDatabase?: boolean; // the reason for that wait is a database outage
 
   me: string;
   role: Role;
@@ -163,7 +164,7 @@ export type Action =
   | ConsentAction
   | { type: 'lobbyDisconnected' }
   | { type: 'lobby'; lobby: Lobby; unencrypted?: UnencryptedWait }
-  | { type: 'retryIn'; seconds: number }
+  | { type: 'retryIn'; seconds: number; awaitsDatabase?: boolean }
   | { type: 'link'; link: Link }
   | { type: 'media'; media: Media }
   | { type: 'recordingBusy'; busy: boolean }
@@ -279,7 +280,7 @@ export function reduce(s: State, a: Action): State {
     case 'lobbyDisconnected':
       return { ...s, lobbyDisconnected: true };
     case 'retryIn':
-      return s.retryInSeconds === a.seconds ? s : { ...s, retryInSeconds: a.seconds };
+      return s.retryInSeconds === a.seconds ? s : { ...s, retryInSeconds: a.seconds, awaitsDatabase: a.awaitsDatabase ?? false };
     case 'link':
       return { ...s, link: a.link };
     case 'media':

@@ -176,6 +176,7 @@ export default {
   'link.resuming': 'Connection lost. Reconnecting…',
   'link.busy': 'The server is busy. Trying again in {seconds} s.',
   'link.rejoining': 'Rejoining the meeting…',
+  'link.outage': 'The server cannot reach its database. Trying again in {seconds} s.',
   'link.closing': 'The server is restarting. Reconnecting shortly…',
   'link.media': 'Audio and video were interrupted. Reconnecting…',
   'link.connecting': 'Connecting audio and video…',

@@ -177,6 +177,7 @@ export default {
   'link.resuming': '接続が切れました。再接続しています…',
   'link.busy': 'サーバーが混み合っています。{seconds} 秒後に再試行します。',
   'link.rejoining': '会議に再参加しています…',
+  'link.outage': 'サーバーがデータベースに接続できません。{seconds} 秒後に再試行します。',
   'link.closing': 'サーバーを再起動しています。まもなく再接続します…',
   'link.media': '音声と映像が途切れています。再接続しています…',
   'link.connecting': '音声と映像を接続しています…',
