@@ -66,11 +66,11 @@ func (s *succession) choose(m *Manager, meeting Meeting) (wanted []*follower) {
 	}
 	add := func(info node.Info) {
 		known := slices.ContainsFunc(wanted, func(f *follower) bool { return f.info.ID == info.ID })
-		if known || len(wanted) == maxStandbys || !info.Eligible() || now.Before(s.passedOver[info.ID]) {
+		if known || len(wanted) == maxStandbys {
 			return
 		}
-		if c := m.peers.get(info.ID); c != nil && m.cfg.AllowStandby(meeting.Room(), info) {
-			wanted = append(wanted, &follower{info: info, conn: c})
+		if f := s.newFollower(m, meeting.Room(), info); f != nil {
+			wanted = append(wanted, f)
 		}
 	}
 	for _, id := range s.inherited {
@@ -86,7 +86,40 @@ func (s *succession) choose(m *Manager, meeting Meeting) (wanted []*follower) {
 	if detoured := m.cfg.IsDetoured; detoured != nil && len(wanted) > 1 && detoured(meeting.Room(), wanted[0].info.ID) && !detoured(meeting.Room(), wanted[1].info.ID) {
 		wanted[0], wanted[1] = wanted[1], wanted[0]
 	}
-	return s.addObserver(m, meeting.Room(), wanted)
+	return s.addObserver(m, meeting.Room(), s.preferOwnRegion(m, meeting.Room(), wanted))
+}
+
+// newFollower returns nil if a node cannot become a standby now.
+func (s *succession) newFollower(m *Manager, room string, info node.Info) *follower {
+	c := m.peers.get(info.ID)
+	if c == nil || !info.Eligible() || time.Now().Before(s.passedOver[info.ID]) || !m.cfg.AllowStandby(room, info) {
+		return nil
+	}
+	return &follower{info: info, conn: c}
+}
+
+// preferOwnRegion replaces a hot standby in another region, with which a cut of the site would interrupt the
+// meeting. A node of this region first takes the second position, until it has accepted a checkpoint.
+func (s *succession) preferOwnRegion(m *Manager, room string, wanted []*follower) []*follower {
+	region := m.cfg.Members.Self().Region
+	if len(wanted) < 2 || wanted[0].info.Region == region {
+		return wanted
+	}
+	isPreferred := func(n node.Info) bool {
+		return n.Region == region && (m.cfg.IsDetoured == nil || !m.cfg.IsDetoured(room, n.ID))
+	}
+	if next := wanted[1]; isPreferred(next.info) {
+		if !next.sentAt.IsZero() {
+			return wanted[1:]
+		}
+		return wanted
+	}
+	for _, info := range m.cfg.Rank(room) {
+		if f := s.newFollower(m, room, info); f != nil && isPreferred(info) {
+			return []*follower{wanted[0], f}
+		}
+	}
+	return wanted
 }
 
 // replace makes wanted the list. It returns the standbys whose node is no longer in it.
