@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
@@ -155,6 +157,21 @@ func (s roomSync) MergeRoom(ctx context.Context, e roomcopy.Entry) error {
 		executeIf(site.Code == stored.Code && site.CodeExpires > stored.CodeExpires, extend, site.CodeExpires, e.Room)
 		return err
 	})
+}
+
+// EndRevokedSessions implements roomcopy.Database.
+func (s roomSync) EndRevokedSessions(ctx context.Context) {
+	s.svc.mu.Lock()
+	rooms := slices.Collect(maps.Values(s.svc.rooms))
+	s.svc.mu.Unlock()
+	var sweeps sync.WaitGroup
+	for _, r := range rooms {
+		sweeps.Go(func() {
+			r.admission.owner.enforce(ctx)
+			r.admission.access.sweep(ctx)
+		})
+	}
+	sweeps.Wait()
 }
 
 func getRecordPolicy(r roomcopy.Record) EncryptionPolicy {

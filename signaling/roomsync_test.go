@@ -86,6 +86,11 @@ func TestSiteChangesAreMerged(t *testing.T) {
 		if _, err := center.Lookup(ctx, created); err == nil || labmust.Get(site.Find(ctx, code))(t) != created {
 			t.Fatal("the new room is not local to the site")
 		}
+		labmust.Succeed(t, tasks.Stop(), os.Rename(dir+"/local-copy/changes", dir+"/changes"))
+		if restart(time.Hour); site.getCopy().CanServe() {
+			t.Error("a copy answers without the site's changes")
+		}
+		labmust.Succeed(t, tasks.Stop(), os.Rename(dir+"/changes", dir+"/local-copy/changes"))
 		restart(time.Nanosecond)
 		if _, copied := site.getCopy().Get(one); copied || site.getCopy().CanServe() {
 			t.Error("an expired copy answers")

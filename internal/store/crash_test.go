@@ -210,7 +210,7 @@ func TestServersThatWouldLoseWrites(t *testing.T) {
 func TestPatience(t *testing.T) {
 	begin := time.Now()
 	_, err := store.Open(t.Context(), store.Config{Database: "host=" + t.TempDir() + " user=nobody password=sesame", Patience: 300 * time.Millisecond})
-	if err == nil || !strings.Contains(err.Error(), "gave up after") || strings.Contains(err.Error(), "sesame") {
+	if err == nil || !strings.Contains(err.Error(), "gave up after") || strings.Contains(err.Error(), "store: store:") || strings.Contains(err.Error(), "sesame") {
 		t.Errorf("nobody there: %v; want how long it tried, and no password", err)
 	}
 	if d := time.Since(begin); d < 300*time.Millisecond || suite.Selected(suite.Timing) && d > 20*time.Second {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
@@ -49,6 +51,22 @@ func (d *Deferral) Do(ctx context.Context, step func(context.Context) error) err
 	return nil
 }
 
+// ReadFirst passes the first column of a query to apply, from the very connection that finds the server. The
+// steps need many more round trips. They have not checked that database yet, so apply may only restrict access.
+// Call it once, before Run.
+func (d *Deferral) ReadFirst(query string, apply func([]string)) {
+	d.server.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+		ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
+		defer cancel()
+		var values []string
+		for _, row := range conn.ExecParams(ctx, query, nil, nil, nil, nil).Read().Rows {
+			values = append(values, string(row[0]))
+		}
+		apply(values)
+		return nil // the steps report a database that cannot be read
+	}
+}
+
 // Open is [Open], with the connection and the migrations as a step. While that is pending, the store
 // supports only transactions, Stats and Close.
 func (d *Deferral) Open(ctx context.Context, cfg Config) (*Store, error) {
@@ -69,7 +87,7 @@ func (d *Deferral) Open(ctx context.Context, cfg Config) (*Store, error) {
 	})
 }
 
-// isSchemaCurrent takes one statement where migrate takes a hundred, during which revocations would wait.
+// isSchemaCurrent takes one statement where migrate takes a hundred.
 func (s *Store) isSchemaCurrent(ctx context.Context) (current bool) {
 	var conditions []string
 	for _, d := range s.cfg.Domains {

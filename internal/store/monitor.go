@@ -69,7 +69,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 		case ctx.Err() != nil:
 		case err == nil:
 			if m.setAvailable(true) {
-				m.store.cfg.Log.Info("database available again", "after", time.Since(answeredAt).Round(time.Second))
+				m.store.cfg.Log.Info("database available again", "after", time.Since(answeredAt).Round(time.Second).String())
 			}
 			answeredAt = time.Now()
 		case time.Since(answeredAt) >= outageAfter && !postgres.hasAnsweredWithin(outageAfter) && m.setAvailable(false):

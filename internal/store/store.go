@@ -189,7 +189,7 @@ func (s *Store) retry(ctx context.Context, try func() error) error {
 		err := try()
 		if err == nil {
 			if waited {
-				s.cfg.Log.Info("database connection restored", "after", time.Since(begin).Round(time.Millisecond))
+				s.cfg.Log.Info("database connection restored", "after", time.Since(begin).Round(time.Millisecond).String())
 			}
 			return nil
 		}
@@ -203,7 +203,7 @@ func (s *Store) retry(ctx context.Context, try func() error) error {
 		case unreachable:
 			s.counts.waits.Add(1)
 			if !waited {
-				s.cfg.Log.Warn("database unavailable, retrying", "for", s.cfg.Patience, "err", err)
+				s.cfg.Log.Warn("database unavailable, retrying", "for", s.cfg.Patience.String(), "err", err)
 			}
 			waited, backoff.Longest = true, 500*time.Millisecond
 		}
@@ -211,7 +211,7 @@ func (s *Store) retry(ctx context.Context, try func() error) error {
 			if v != conflict && ctx.Err() == nil {
 				err = unavailableError{err}
 			}
-			return fmt.Errorf("store: gave up after %d attempts in %v: %w", attempt, time.Since(begin).Round(time.Millisecond), errors.Join(ctx.Err(), err))
+			return fmt.Errorf("database attempt %d failed, gave up after %v: %w", attempt, time.Since(begin).Round(time.Millisecond), errors.Join(ctx.Err(), err))
 		}
 		backoff.Wait(ctx, 0) // if the context ends, the next attempt reports it
 	}

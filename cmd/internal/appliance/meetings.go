@@ -30,6 +30,7 @@ func (a *Appliance) openMeetings(context.Context) (err error) {
 	cfg.Webhooks = c.applicationWebhooks
 	a.Add(cfg.Webhooks.Attach(a.Access))
 	routing := member.RoutingConfig{Settings: a.Settings, Pins: a.Pins, Database: c.Database, Rooms: c.Rooms, RoomIDs: c.RoomIDs, Tokens: c.Tokens, Copies: c.Copies}
+	routing.RefreshGrants = a.Access.Refresh
 	if a.Identity != nil {
 		routing.Accounts = a.Identity.Follower
 	}

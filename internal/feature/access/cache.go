@@ -123,3 +123,6 @@ func (c *cache) refresh(ctx context.Context, complete bool) (changed bool, err e
 	c.revision, c.stale, c.refreshedAt = revision, false, time.Now()
 	return changed, nil
 }
+
+// Refresh returns once the node knows every revocation that preceded the call.
+func (s *Grants) Refresh(ctx context.Context) error { return s.refreshCache(ctx, false) }

@@ -28,6 +28,8 @@ const (
 var selectIndirect = Domain.Query(selectGrants + `revoked = 0 AND (expires = 0 OR expires > ?)
 	AND (account <> '' AND binding = ? OR account = '' AND parent <> '') ORDER BY account = '', created DESC LIMIT ?`)
 
+const selectRevokedIDs = `SELECT id FROM access_grant WHERE revision > 0 AND revoked <> 0`
+
 // savedGrants is the format of the copy.
 type savedGrants struct {
 	Revoked []string               `json:"revoked"`
@@ -77,11 +79,20 @@ func (s *Grants) loadCopy() {
 	if errors.Is(err, fs.ErrNotExist) {
 		s.cfg.Copies.ReportMissing(copyName)
 	}
-	for _, id := range saved.Revoked {
-		s.cache.revoked[id] = true
-	}
+	s.addRevoked(saved.Revoked)
+	s.cfg.Deferral.ReadFirst(selectRevokedIDs, s.addRevoked)
 	s.copy.currentAt = at
 	s.copy.issuers.Store(&saved.Issuers)
+}
+
+// addRevoked refuses grants until the first complete read of the database.
+func (s *Grants) addRevoked(ids []string) {
+	defer s.changed.Ring()
+	s.cache.mu.Lock()
+	defer s.cache.mu.Unlock()
+	for _, id := range ids {
+		s.cache.revoked[id] = true
+	}
 }
 
 // maintainCopy saves each change of the revocations, until the context ends.

@@ -191,6 +191,8 @@ func mergeFindings(lines []doctor.Line, findings []health.Fault) []doctor.Line {
 		switch {
 		case i < 0:
 			lines = append(lines, line)
+		case finding.Kind == health.DatabaseUnavailable && own[i].Do == databaseRemedy && line.Do != databaseRemedy:
+			lines[i] = line // the node knows the cause, such as a cut of its site
 		case own[i].Status == doctor.Fail || finding.Kind.IsAdvice() || finding.Kind == health.ConnectorNotApproved:
 		case lines[i] != own[i]: // another fault has replaced it
 			lines = append(lines, line)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
@@ -49,6 +50,10 @@ func listFaults(cfg *Config, now time.Time) []health.Fault {
 		faults = append(faults, health.Fault{
 			Kind: health.DatabaseUnavailable, Subject: "database", Found: "store.database answers, but this node cannot use it: " + oneline.Format(err),
 			Remedy: "remove the cause; the node keeps trying",
+		})
+	} else if found, remedy := cfg.Routing.DescribeCut(); found != "" {
+		faults = append(faults, health.Fault{
+			Kind: health.DatabaseUnavailable, Subject: "database", Found: "store.database does not answer; " + found, Remedy: remedy,
 		})
 	} else if !cfg.Database.Available() {
 		faults = append(faults, health.Fault{
@@ -145,11 +150,14 @@ type databaseStats struct {
 
 // describeDatabase returns the lines of /readyz about the database. An outage leaves the node
 // ready: it affects all nodes alike, and their meetings can still be joined.
-func describeDatabase(database *store.Monitor) []string {
+func describeDatabase(database *store.Monitor, routing *member.Routing) []string {
 	if database.Available() {
 		return nil
 	}
-	return []string{"database: unavailable; running meetings continue, new ones are refused, except at a cut-off site with autonomy"}
+	if found, _ := routing.DescribeCut(); found != "" {
+		return []string{"database: unavailable; running meetings continue; " + found}
+	}
+	return []string{"database: unavailable; running meetings continue, new ones are refused"}
 }
 
 func exposeDatabase(database *store.Monitor, metrics *obs.Metrics) {

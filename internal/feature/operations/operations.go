@@ -156,7 +156,7 @@ func completeAPI(cfg *Config, faults *health.Monitor) admin.Config {
 		return lines
 	}
 	api.Services = func() []string {
-		return slices.Concat(cfg.Services.StatusLines(faults.Faults()), describeDatabase(cfg.Database))
+		return slices.Concat(cfg.Services.StatusLines(faults.Faults()), describeDatabase(cfg.Database, cfg.Routing))
 	}
 	api.Metrics = cfg.Services.IncludeMetrics(cfg.Metrics.Handler())
 	api.Activity = monitoredActivity{events.log, cfg.Database}

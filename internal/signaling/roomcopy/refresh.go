@@ -31,6 +31,9 @@ const (
 func New(cfg Config) *Copy {
 	c := &Copy{cfg: cfg, wake: make(chan struct{}, 1), entries: map[string]*Entry{}}
 	c.allAt, _ = cfg.Disk.Read(allName, &c.all)
+	if c.all.NeedsChanges && len(cfg.Disk.List(changesName)) == 0 { // it may have had closures and removals
+		cfg.Disk.ReportMissing(changesName)
+	}
 	return c
 }
 
@@ -164,9 +167,11 @@ func (c *Copy) FollowAll(ctx context.Context) error {
 		c.mu.Lock()
 		c.all, c.allAt = all, began
 		c.mu.Unlock()
-		if c.cfg.Disk.Write(allName, began, all) == nil && c.cfg.Disk.FindProblems() != nil {
-			c.saveChanges() // replaces a damaged file
+		if c.cfg.Disk.FindProblems() != nil || len(c.cfg.Disk.List(changesName)) == 0 {
+			c.saveChanges()
 		}
+		all.NeedsChanges = true
+		_ = c.cfg.Disk.Write(allName, began, all) // the disk reports a failure
 		pause = minPause + time.Duration(len(all.Rooms))*pausePerRoom + time.Duration(len(all.Spaces))*pausePerSpace
 	}
 	return nil

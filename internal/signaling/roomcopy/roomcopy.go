@@ -48,6 +48,8 @@ type Record struct {
 type Snapshot struct {
 	Rooms  map[string]Record
 	Spaces map[string]ownerlink.Members
+	// NeedsChanges marks a stored snapshot that was written after the file of changes.
+	NeedsChanges bool
 }
 
 // Entry is a room that is or was in use at this site. The site's nodes exchange their entries.
@@ -72,6 +74,8 @@ type Database interface {
 	ReadRooms(ctx context.Context, rooms []string) (Snapshot, error)
 	// MergeRoom stores the site's changes. It can be repeated.
 	MergeRoom(ctx context.Context, e Entry) error
+	// EndRevokedSessions returns once no meeting of this node has a session whose access has ended.
+	EndRevokedSessions(ctx context.Context)
 }
 
 // Keeper is a signaling.Cluster that keeps a Copy.
@@ -115,6 +119,16 @@ func (c *Copy) CanServe() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.isAutonomous() || c.synced
+}
+
+// IsAutonomous reports whether the copy of all rooms may be used.
+func (c *Copy) IsAutonomous() bool {
+	if c == nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.isAutonomous()
 }
 
 // isAutonomous needs the other copies too, such as that of the revoked grants.

@@ -49,6 +49,7 @@ type Dir struct {
 
 	mu       sync.Mutex
 	problems map[string]error
+	times    map[string]time.Time // of the copies that expire
 }
 
 // Open returns the copies in a data directory. For a lifetime of 0, it deletes them and returns nil.
@@ -66,7 +67,7 @@ func OpenLasting(path string, key [32]byte) (*Dir, error) { return openDir(path,
 func openDir(path string, key [32]byte, lifetime time.Duration) (*Dir, error) {
 	block, _ := aes.NewCipher(key[:]) // the size is valid
 	aead, err := cipher.NewGCMWithRandomNonce(block)
-	return &Dir{path: path, aead: aead, lifetime: lifetime, problems: map[string]error{}}, err
+	return &Dir{path: path, aead: aead, lifetime: lifetime, problems: map[string]error{}, times: map[string]time.Time{}}, err
 }
 
 // Write replaces a copy with a value that was current at the given time.
@@ -82,6 +83,11 @@ func (d *Dir) Write(name string, at time.Time, value any) error {
 		plain := append(binary.BigEndian.AppendUint64(nil, uint64(at.UnixMilli())), text...)
 		err = atomicfile.Put(filepath.Join(d.path, name), d.aead.Seal(nil, nil, plain, []byte(label+name)), 0o600)
 	}
+	d.mu.Lock()
+	if _, expires := d.times[name]; expires && err == nil {
+		d.times[name] = at
+	}
+	d.mu.Unlock()
 	return d.record(name, err)
 }
 
@@ -118,10 +124,20 @@ func (d *Dir) CheckAge(name string, at time.Time) error {
 	if d == nil || at.IsZero() {
 		return fs.ErrNotExist
 	}
+	d.mu.Lock()
+	d.times[name] = at
+	d.mu.Unlock()
 	if age := time.Since(at); d.lifetime != forever && (age > d.lifetime || age < -maxSkew) {
 		return d.record(name, ErrExpired)
 	}
 	return nil
+}
+
+// FindExpiry returns when the first of the copies that CheckAge has seen expires.
+func (d *Dir) FindExpiry() time.Time {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.MinFunc(slices.AppendSeq([]time.Time{time.Now()}, maps.Values(d.times)), time.Time.Compare).Add(d.lifetime)
 }
 
 // ReportMissing makes FindProblems report the absence of a copy on which the others depend.

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/probe"
@@ -114,6 +115,9 @@ func TestCutOffSiteKeepsItsMeetings(t *testing.T) {
 				t.Errorf("%d frames were not encrypted", n)
 			}
 			wantFailure(t, dialNode(t, cluster, branch[0]).ask(join), wire.RoomLocked) // admitted by the branch alone
+			must.WaitFor(t, "the end of the branch's meeting in the activity log", func() bool {
+				return strings.Contains(ctl(t, center, "--json", "activity"), `"merged"`)
+			})
 		})
 	}
 }
@@ -157,6 +161,15 @@ func TestCutOffSiteStartsMeetings(t *testing.T) {
 	for _, n := range branch {
 		waitForReadiness(t, n, http.StatusOK, "database")
 	}
+	for _, command := range []string{"doctor --config %s", "ctl --config %s cluster status"} {
+		must.Eventually(t, func() error {
+			text := fmt.Sprint(branch[0].Run(t.Context(), strings.Fields(fmt.Sprintf(command, branch[0].ConfigFile))...))
+			if !strings.Contains(text, "is autonomous until 2") || strings.Contains(text, "promote") {
+				return errors.New(text)
+			}
+			return nil
+		})
+	}
 	own, unknown := create(branch[0]), create(center)
 	tokens[known], tokens[unknown], tokens[own] = known.requestToken(center), unknown.requestToken(center), own.requestToken(branch[0])
 	expectRefusal(own, branch[1], wire.InLobby)
@@ -194,4 +207,47 @@ func TestCutOffSiteStartsMeetings(t *testing.T) {
 		own.leave(p)
 	}
 	expectRefusal(own, center, wire.InLobby)
+}
+
+// The nodes reach each other before the branch reaches the database, and so its revocations.
+func TestRevocationsPrecedeJoinsAfterACut(t *testing.T) {
+	cluster, center, branch := startCenterAndBranch(t, 2, "")
+	var opener struct{ Token string }
+	var page grant.GrantPage
+	var opened wire.Meeting
+	must.Succeed(t, center.Admin(t.Context(), http.MethodPost, "/opener-tokens", struct{}{}, &opener))
+	must.Succeed(t, center.Admin(t.Context(), http.MethodGet, "/grants?kind=opener-token", nil, &page))
+	callNode(t, cluster, center, "/api/v1/meetings", http.Header{"Authorization": {"Bearer " + opener.Token}}, struct{}{}, &opened)
+
+	// The standby is at the center until the branch's second node appears.
+	must.Succeed(t, branch[1].Stop())
+	m := newMeeting(t, cluster, opened)
+	m.join("revoked", through(branch[0]), asHost, withoutVideo)
+	m.join("guest", through(branch[0]), withoutVideo)
+	owner := m.waitUntilProtected()
+	must.Succeed(t, branch[1].Start(must.Context(t)))
+	must.WaitFor(t, "a standby at the branch", func() bool {
+		var status struct{ Standby string }
+		return owner.Admin(t.Context(), http.MethodGet, "/conferences/"+m.Room, nil, &status) == nil && status.Standby == branch[1].Name
+	})
+	m.waitUntilProtected()
+	join := &wire.Join{Version: wire.Version, Token: m.requestToken(center), Name: "far"}
+
+	must.Succeed(t, cluster.CutSite(branch...))
+	must.WaitFor(t, "the cut", func() bool { return strings.Contains(owner.Log(), "this site is cut off from") })
+	must.Succeed(t, center.Admin(t.Context(), http.MethodDelete, "/grants/"+page.Grants[0].ID, nil, nil))
+	cluster.Database.Stop()
+	must.Succeed(t, cluster.Heal(), cluster.Database.BlackholeFor(branch...), cluster.Database.Start())
+	waitForDirectory(t, cluster.Nodes...)
+	wantFailure(t, dialNode(t, cluster, center).ask(join), wire.Unavailable)
+
+	must.Succeed(t, cluster.Heal())
+	var joined *wire.JoinOK
+	must.WaitFor(t, "the join", func() (ok bool) {
+		joined, ok = dialNode(t, cluster, center).ask(join).(*wire.JoinOK)
+		return ok
+	})
+	if roster := fmt.Sprint(joined.Roster); strings.Contains(roster, "revoked") || !strings.Contains(roster, "guest") {
+		t.Errorf("the roster is %s", roster)
+	}
 }

@@ -134,10 +134,17 @@ func TestRevocationsAcrossASiteCut(t *testing.T) {
 				if !accepted || isRefused(token) || !isRefused(earlier) {
 					t.Fatalf("restart %t: the branch does not refuse exactly the token that was revoked before the cut", restart)
 				}
+				if restart { // the checks of the start fail, so only a read that precedes them can find the revocation
+					must.Get(cluster.Database.Query(t.Context(), "ALTER ROLE ALL SET synchronous_commit = off"))(t)
+				}
 				must.Succeed(t, cluster.Heal())
 				healed := time.Now()
 				must.WaitFor(t, "the revocation", func() bool { return isRefused(token) })
 				t.Logf("restart %t: refused %v after the link's return", restart, time.Since(healed))
+				if restart {
+					expectReadiness(t, branch, "this node cannot use it")
+					must.Get(cluster.Database.Query(t.Context(), "ALTER ROLE ALL RESET synchronous_commit"))(t)
+				}
 				expectReadiness(t, branch, "ok\n")
 				earlier = token
 			}

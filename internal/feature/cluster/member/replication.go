@@ -61,6 +61,11 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 			}
 		},
 		IsCutOff: func() bool { return r.routing.IsCutOff() },
+		Ended: func(room, reason string) { // no webhook: those describe the room, which may go on
+			if !cascade.IsEdgeConference(room) {
+				events.Add(activity.Entry{Kind: activity.Meeting, Event: "meeting.ended", Room: room, Reason: reason})
+			}
+		},
 		Lost: func(id node.ID) {
 			m.Members.ReportLostLink()
 			if r.routing != nil && r.routing.NodeLost != nil {

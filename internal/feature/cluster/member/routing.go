@@ -39,6 +39,8 @@ type RoutingConfig struct {
 	RoomIDs  *id.Rooms
 	Tokens   *signaling.Tokens
 	Accounts *issuer.Follower // nil: no identity service
+	// RefreshGrants reads the revoked grants from the database.
+	RefreshGrants func(context.Context) error
 }
 
 // Routing lets a cluster node accept any client: it places rooms, and passes requests to the nodes
@@ -88,6 +90,7 @@ func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 		},
 	})
 	r.Proxy = proxy.New(r.Links, r.directory)
+	r.Proxy.HasOutage, r.Proxy.MustWait = func() bool { return !cfg.Database.Available() }, r.site.mustWait
 	r.AddClusterTask("directory", r.directory.Run)
 	cfg.Rooms.SetEnvironment(signaling.RoomEnvironment{
 		Monitor: cfg.Database, HasMeeting: r.directory.HasMeeting,

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
@@ -26,7 +27,10 @@ type localSite struct {
 	routing *Routing
 	rooms   *roomcopy.Copy // nil without a region
 	// share passes an entry, if any, and returns whether the receiver can open rooms.
-	share proxy.Procedure[*roomcopy.Entry, bool]
+	share     proxy.Procedure[*roomcopy.Entry, bool]
+	signaling roomcopy.Database
+	// isBehind is true from the start of a cut until the revocations of that time have been applied.
+	isBehind atomic.Bool
 
 	mu      sync.Mutex
 	serving map[node.ID]bool // nil until the first exchange of a cut
@@ -34,6 +38,22 @@ type localSite struct {
 
 // IsCutOff reports whether this node's region is cut off from the database and from another region.
 func (r *Routing) IsCutOff() bool { return r.directory.IsCutOff() }
+
+// DescribeCut returns the state of a site that is cut off, and the remedy. Both are empty otherwise, and
+// for the nil Routing of a single node.
+func (r *Routing) DescribeCut() (found, remedy string) {
+	switch {
+	case r == nil || !r.IsCutOff():
+		return "", ""
+	case r.cfg.Copies == nil:
+		found = "this site is cut off, and starts no meetings without cluster.autonomy_hours"
+	case !r.site.rooms.IsAutonomous():
+		found = "this site is cut off, and starts no meetings because its local copy is expired or unusable"
+	default:
+		found = "this site is cut off, and is autonomous until " + r.cfg.Copies.FindExpiry().UTC().Format(time.RFC3339)
+	}
+	return found, "restore the link between the sites; if the database is at this site, check that PostgreSQL runs"
+}
 
 // OpenRoomCopy implements roomcopy.Keeper.
 func (r *replication) OpenRoomCopy(db roomcopy.Database) *roomcopy.Copy {
@@ -45,6 +65,7 @@ func (s *localSite) open(db roomcopy.Database) *roomcopy.Copy {
 	if r.cfg.Settings.Cluster.Region == "" {
 		return nil
 	}
+	s.signaling = db
 	s.rooms = roomcopy.New(roomcopy.Config{
 		Database: db, Disk: r.cfg.Copies, IsCutOff: r.IsCutOff, HasMeeting: r.directory.HasMeeting, Log: r.log,
 		Share: func(e roomcopy.Entry) { s.sendEntry(slices.Collect(maps.Keys(s.listPeers())), &e) },
@@ -99,6 +120,7 @@ func (s *localSite) followCuts(ctx context.Context) error {
 		var serving map[node.ID]bool
 		cutOff := s.routing.IsCutOff()
 		if cutOff {
+			s.isBehind.Store(true)
 			peers := s.listPeers()
 			serving = map[node.ID]bool{s.routing.Links.Self(): s.rooms.CanServe()}
 			for _, answer := range s.sendEntry(slices.Collect(maps.Keys(peers)), nil) {
@@ -121,7 +143,9 @@ func (s *localSite) followCuts(ctx context.Context) error {
 			s.routing.log.Info("this site is no longer cut off")
 			clear(delivered)
 		}
-		wasCutOff = cutOff
+		if wasCutOff = cutOff; !cutOff && s.isBehind.Load() {
+			s.catchUp(ctx)
+		}
 	}
 	return nil
 }

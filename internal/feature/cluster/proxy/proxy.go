@@ -21,6 +21,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -37,6 +38,8 @@ const (
 	headerRoom   = "Sotto-Room"
 	headerRemote = "Sotto-Remote"
 	headerHost   = "Sotto-Host"
+	// headerOutage is "true" if the entry node has no database.
+	headerOutage = "Sotto-Outage"
 
 	// maxRequestBytes is above the body limit of every handler, which refuses a longer body itself.
 	maxRequestBytes  = 256 << 10
@@ -75,6 +78,11 @@ type Stats struct {
 
 // Proxy forwards requests over the links of one node. It is safe for concurrent use.
 type Proxy struct {
+	// HasOutage reports whether this node is without its database. MustWait reports whether a request from an
+	// entry node, which may be this one, has to be repeated later. Both may be replaced before the node serves.
+	HasOutage func() bool
+	MustWait  func(service string, entry node.ID, entryHasOutage bool) bool
+
 	links     *link.Endpoint
 	directory Directory
 
@@ -82,7 +90,12 @@ type Proxy struct {
 }
 
 // New returns a Proxy.
-func New(links *link.Endpoint, d Directory) *Proxy { return &Proxy{links: links, directory: d} }
+func New(links *link.Endpoint, d Directory) *Proxy {
+	return &Proxy{
+		links: links, directory: d,
+		HasOutage: func() bool { return false }, MustWait: func(string, node.ID, bool) bool { return false },
+	}
+}
 
 // Stats returns the current metrics.
 func (p *Proxy) Stats() Stats {
@@ -93,11 +106,12 @@ func (p *Proxy) Stats() Stats {
 func (p *Proxy) Register(service string, h http.Handler) {
 	p.links.Handle(pathPrefix+service+"/", http.StripPrefix(pathPrefix+service, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		owner, err := p.directory.Find(r.Context(), r.Header.Get(headerRoom))
-		if owner != p.links.Self() && !errors.Is(err, directory.ErrNoMeeting) {
+		entry := link.Peer(r)
+		isElsewhere := owner != p.links.Self() && !errors.Is(err, directory.ErrNoMeeting)
+		if isElsewhere || p.MustWait(service, entry, r.Header.Get(headerOutage) == "true") {
 			w.WriteHeader(http.StatusMisdirectedRequest)
 			return
 		}
-		entry := link.Peer(r)
 		r = r.Clone(node.WithEntry(r.Context(), entry))
 		r.RemoteAddr, r.Host, r.RequestURI = r.Header.Get(headerRemote), r.Header.Get(headerHost), r.URL.RequestURI()
 		r.TLS = &tls.ConnectionState{HandshakeComplete: true} // clients reach a node over TLS only
@@ -114,7 +128,7 @@ func (p *Proxy) Serve(w http.ResponseWriter, r *http.Request, service string, t 
 		local.ServeHTTP(w, r)
 		return nil
 	}
-	forwarded, err := p.deliver(r.Context(), t, func(owner node.ID) error {
+	forwarded, err := p.deliver(r.Context(), service, t, func(owner node.ID) error {
 		ctx, cancel := p.directory.Watch(r.Context(), t.Room, owner)
 		defer cancel()
 		out, err := http.NewRequestWithContext(ctx, r.Method, serviceURL(service, r.URL), bytes.NewReader(body))
@@ -123,7 +137,7 @@ func (p *Proxy) Serve(w http.ResponseWriter, r *http.Request, service string, t 
 		}
 		out.Header = r.Header.Clone()
 		removeHopByHop(out.Header)
-		setClient(out.Header, t, r.RemoteAddr, r.Host)
+		p.setClient(out.Header, t, r.RemoteAddr, r.Host)
 		resp, text, err := p.roundTrip(owner, out)
 		if err != nil {
 			return err
@@ -204,12 +218,12 @@ func (e *RefusedError) Error() string {
 // address remote. It returns nil if that is this node. The socket is lost when the context ends.
 func (p *Proxy) DialSocket(ctx context.Context, service string, t Target, remote, subprotocol string) (socket *Socket, err error) {
 	var refused *RefusedError
-	_, err = p.deliver(ctx, t, func(owner node.ID) error {
+	_, err = p.deliver(ctx, service, t, func(owner node.ID) error {
 		lost, cancel := p.directory.Watch(ctx, t.Room, owner)
 		options := &websocket.DialOptions{
 			HTTPClient: &http.Client{Transport: p.links.SharedTransport(owner)}, HTTPHeader: http.Header{}, Subprotocols: []string{subprotocol},
 		}
-		setClient(options.HTTPHeader, t, remote, "")
+		p.setClient(options.HTTPHeader, t, remote, "")
 		conn, resp, err := websocket.Dial(lost, serviceURL(service, &url.URL{Path: "/"}), options)
 		if err == nil {
 			p.sockets.Add(1)
@@ -235,14 +249,17 @@ func (p *Proxy) DialSocket(ctx context.Context, service string, t Target, remote
 
 // deliver calls send with the target's node until it succeeds, and reports whether that was another
 // node. A failed attempt may have taken effect on a node that has since lost the room.
-func (p *Proxy) deliver(ctx context.Context, t Target, send func(node.ID) error) (forwarded bool, err error) {
+func (p *Proxy) deliver(ctx context.Context, service string, t Target, send func(node.ID) error) (forwarded bool, err error) {
 	for start := time.Now(); ; {
 		changed := p.directory.Changed()
 		owner, err := p.resolve(ctx, t)
-		if err != nil || owner == p.links.Self() {
+		isLocal := owner == p.links.Self()
+		if err != nil || isLocal && !(t.Place && p.MustWait(service, owner, true)) {
 			return false, err
 		}
-		if err = send(owner); err == nil {
+		if isLocal {
+			err = errMisdirected
+		} else if err = send(owner); err == nil {
 			p.requests.Add(1)
 			return true, nil
 		}
@@ -275,10 +292,11 @@ func serviceURL(service string, u *url.URL) string {
 }
 
 // setClient describes the client, overwriting any such fields that it has sent itself.
-func setClient(h http.Header, t Target, remote, host string) {
+func (p *Proxy) setClient(h http.Header, t Target, remote, host string) {
 	h.Set(headerRoom, t.Room)
 	h.Set(headerRemote, remote)
 	h.Set(headerHost, host)
+	h.Set(headerOutage, strconv.FormatBool(p.HasOutage()))
 }
 
 func removeHopByHop(h http.Header) {

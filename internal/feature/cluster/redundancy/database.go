@@ -21,7 +21,7 @@ var selectServerState = new(store.Domain).Query(`SELECT count(*), count(*) FILTE
 	FROM pg_stat_replication`)
 
 // NewDatabaseCheck returns the check of the appliance's PostgreSQL server, and of this node's clock.
-func NewDatabaseCheck(db *store.Monitor, cfg config.Config, self node.ID, listNodes func() []node.Info) Check {
+func NewDatabaseCheck(db *store.Monitor, cfg config.Config, self node.ID, listNodes func() []node.Info, describeCut func() (found, remedy string)) Check {
 	return func(ctx context.Context, r *Report) {
 		var connected, synchronous, limit, millis int64
 		sent, err := time.Now(), db.Writes.Ready()
@@ -36,7 +36,10 @@ func NewDatabaseCheck(db *store.Monitor, cfg config.Config, self node.ID, listNo
 				r.AddSinglePoint(Database, found, remedy)
 			}
 		}
-		switch {
+		switch cut, remedy := describeCut(); {
+		case cut != "":
+			r.databaseDown = true
+			r.AddSinglePoint(Database, fmt.Sprintf("the database does not answer node %s; %s", self, cut), remedy)
 		case err != nil:
 			r.databaseDown = true
 			r.AddSinglePoint(Database, fmt.Sprintf("the database does not answer node %s, or commits no writes", self), "restore the primary and its synchronous standby, or promote the standby")

@@ -20,6 +20,9 @@ var (
 	errEnded      = errors.New("the meeting has ended")
 )
 
+// endReasons has the arguments of Config.Ended.
+var endReasons = map[string]error{"merged": errDuplicate, "isolated": errIsolated}
+
 // maxCheckpointPause bounds the pause that keeps a busy meeting's checkpoints to a fifth of the time.
 const maxCheckpointPause = 100 * time.Millisecond
 
@@ -94,6 +97,11 @@ func (o *owner) abandon(reason error) {
 		if !o.abandoned.Swap(true) {
 			o.m.counters.abandoned.Add(1)
 			o.log.Warn("meeting given up", "reason", reason)
+			for name, cause := range endReasons {
+				if errors.Is(reason, cause) && o.m.cfg.Ended != nil {
+					o.m.cfg.Ended(o.meeting.Room(), name)
+				}
+			}
 		}
 	}
 	o.meeting.Abandon()

@@ -148,6 +148,9 @@ type Config struct {
 	AcceptWitness func(standby node.Info, witness *node.Info) bool
 	// IsCutOff, if set, reports whether this node's site is cut off from the database.
 	IsCutOff func() bool
+	// Ended, if set, is called for a meeting that is given up without a known successor. The reason is
+	// "merged" or "isolated".
+	Ended func(room, reason string)
 	// Lost, if set, is called when the connection to a node ends.
 	Lost func(node.ID)
 	Log  *slog.Logger

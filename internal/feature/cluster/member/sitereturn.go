@@ -1,0 +1,57 @@
+package member
+
+import (
+	"context"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/system/run"
+)
+
+const catchUpInterval = 100 * time.Millisecond
+
+// mustWait keeps people out of this node's meetings between the return of the link and the removal of those
+// who were revoked during the cut. The other side may notice the return first. The opposite direction needs no
+// wait, because the owner of a meeting checks each credential itself.
+func (s *localSite) mustWait(service string, entry node.ID, entryHasOutage bool) bool {
+	r := s.routing
+	switch {
+	case service == serviceAdmin:
+		return false
+	case !r.IsCutOff():
+		return s.isBehind.Load()
+	}
+	s.isBehind.Store(true)
+	n, _ := r.Members.Get(entry)
+	return !entryHasOutage && n.Region != r.cfg.Settings.Cluster.Region
+}
+
+// catchUp applies the revocations of a cut, unless another one begins. A database or an identity service that
+// stays silent for siteSettleTime has an outage of its own, during which meetings stay open.
+func (s *localSite) catchUp(ctx context.Context) {
+	r, deadline := s.routing, time.Now().Add(siteSettleTime)
+	for err := s.readRevocations(ctx); err != nil; err = s.readRevocations(ctx) {
+		if !run.Sleep(ctx, catchUpInterval) || r.IsCutOff() {
+			return
+		}
+		if time.Now().After(deadline) {
+			r.log.Warn("admitting participants although the revocations of the cut cannot be read", "err", err)
+			break
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, siteSettleTime)
+	defer cancel()
+	s.signaling.EndRevokedSessions(ctx)
+	s.isBehind.Store(false)
+}
+
+func (s *localSite) readRevocations(ctx context.Context) error {
+	cfg := &s.routing.cfg
+	if cfg.Accounts != nil && cfg.Accounts.IsCutOff() {
+		return issuer.ErrCutOff
+	}
+	ctx, cancel := context.WithTimeout(ctx, siteRecheckDelay)
+	defer cancel()
+	return cfg.RefreshGrants(ctx)
+}
