@@ -38,9 +38,10 @@ sip = {enabled = true, tls_listen = "", database = %q, secret_key = "the key tha
 
 func startSite(t *testing.T) *site {
 	s := &site{Lab: lab.Start(t, lab.Config{Nodes: 3, Namespaces: true, SharedURL: true, NoBalancer: true, Services: true, Manual: true})}
+	artifacts := t.ArtifactDir() // a temporary one must outlive the cleanup
 	t.Cleanup(func() {
 		for _, n := range s.Nodes {
-			lab.WriteFile(t, filepath.Join(t.ArtifactDir(), n.Name+".log"), n.Log())
+			lab.WriteFile(t, filepath.Join(artifacts, n.Name+".log"), n.Log())
 		}
 	})
 	balancer := s.startServer(t, 10)
