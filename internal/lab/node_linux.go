@@ -16,7 +16,7 @@ import (
 )
 
 // maxNodes is the number of node addresses in the lab's certificate.
-const maxNodes = 16
+const maxNodes = 20
 
 // Ports are the ports of a node. They stay the same when it restarts.
 type Ports struct {
