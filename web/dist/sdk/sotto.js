@@ -1575,7 +1575,8 @@ function ln(e, t) {
 		};
 		case "retryIn": return e.retryInSeconds === t.seconds ? e : {
 			...e,
-			retryInSeconds: t.seconds
+			retryInSeconds: t.seconds,
+			awaitsDatabase: t.awaitsDatabase ?? !1
 		};
 		case "link": return {
 			...e,
@@ -9554,7 +9555,7 @@ var i_ = {
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), v_ = class {
+].includes(e), v_ = ({ message: e }) => e.includes("database is unavailable"), y_ = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	store;
@@ -9603,7 +9604,7 @@ var i_ = {
 				let l = a(c);
 				if (l.code === "lobby") r = await this.knock();
 				else if (g_(l) && o++ < u_) await h_(Math.max(l.retryAfterMs, kg(o, Math.random)));
-				else if (e && __(l)) await this.countDown(l.retryAfterMs);
+				else if (e && __(l)) await this.countDown(l);
 				else if (l.code === "network" && Date.now() - n > f_ && s++ < d_) T("join timed out");
 				else throw c;
 			}
@@ -9611,11 +9612,12 @@ var i_ = {
 		}
 	}
 	async countDown(e) {
-		let t = this.stay, n = Date.now() + e * (1 + .2 * Math.random());
-		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
+		let t = this.stay, n = Date.now() + e.retryAfterMs * (1 + .2 * Math.random());
+		for (let r = n - Date.now(); r > 0 && t === this.stay; r = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
-			seconds: Math.ceil(e / 1e3)
-		}), await h_(e % 1e3 || 1e3);
+			seconds: Math.ceil(r / 1e3),
+			awaitsDatabase: v_(e)
+		}), await h_(r % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
@@ -10045,12 +10047,15 @@ var i_ = {
 			try {
 				await this.enter(), this.counts.rejoins++, i.some((e) => e.id === o && e.hand) && this.raiseHand(!0).catch(() => void 0), r !== "blocked" && this.hooks.back();
 				return;
-			} catch (r) {
+			} catch (n) {
 				if (t !== this.stay) return;
-				let i = a(r);
-				if (T("rejoin failed", i.code), i.code === "room_closed") return this.over("ended");
-				if (l_.has(i.code) || i.problem === "application_token" || Date.now() > s) return this.over("failed", i.problem);
-				__(i) && n !== "closing" ? await this.countDown(i.retryAfterMs) : await h_(Math.max(i.retryAfterMs, Og(e, Math.random)));
+				let r = a(n);
+				if (T("rejoin failed", r.code), r.code === "room_closed") return this.over("ended");
+				if (l_.has(r.code) || r.problem === "application_token" || Date.now() > s) return this.over("failed", r.problem);
+				v_(r) && this.store.dispatch({
+					type: "link",
+					link: "rejoining"
+				}), __(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await h_(Math.max(r.retryAfterMs, Og(e, Math.random)));
 			}
 		}
 	}
@@ -10070,12 +10075,12 @@ var i_ = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, y_ = {
+}, b_ = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function b_(e, t) {
-	for (let n of (t && y_[e]) ?? []) {
+async function x_(e, t) {
+	for (let n of (t && b_[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -10096,7 +10101,7 @@ async function b_(e, t) {
 	return "";
 }
 // src/lib/store.ts
-function x_(e, t) {
+function S_(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10118,7 +10123,7 @@ function x_(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var S_ = class {
+var C_ = class {
 	video;
 	live;
 	shown = "";
@@ -10127,20 +10132,20 @@ var S_ = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), w_(this.video, null), !n)) return;
-		w_(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), T_(this.video, null), !n)) return;
+		T_(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function C_(e, { mode: t }) {
+function w_(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function w_(e, t) {
+function T_(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var T_ = class {
+var E_ = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10218,7 +10223,7 @@ var T_ = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = E_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = D_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10231,7 +10236,7 @@ var T_ = class {
 		this.changed(e);
 	}
 };
-function E_({ video: e, width: t, height: n }) {
+function D_({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10242,25 +10247,25 @@ function E_({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var D_ = {
+var O_ = {
 	meeting: !1,
 	call: !1
-}, O_ = !1, k_ = null, A_ = !1;
-function j_(e, t = "meeting") {
-	D_[t] !== e && (D_[t] = e, O_ = D_.meeting || D_.call, M_());
+}, k_ = !1, A_ = null, j_ = !1;
+function M_(e, t = "meeting") {
+	O_[t] !== e && (O_[t] = e, k_ = O_.meeting || O_.call, N_());
 }
-async function M_() {
-	A_ || (O_ ? k_ || document.hidden || !("wakeLock" in navigator) || (A_ = !0, k_ = await navigator.wakeLock.request("screen").catch(() => null), A_ = !1, k_?.addEventListener("release", () => {
-		k_ = null;
-	}), O_ || await M_()) : (await k_?.release().catch(() => void 0), k_ = null));
+async function N_() {
+	j_ || (k_ ? A_ || document.hidden || !("wakeLock" in navigator) || (j_ = !0, A_ = await navigator.wakeLock.request("screen").catch(() => null), j_ = !1, A_?.addEventListener("release", () => {
+		A_ = null;
+	}), k_ || await N_()) : (await A_?.release().catch(() => void 0), A_ = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void M_());
+globalThis.document?.addEventListener("visibilitychange", () => void N_());
 // src/lib/captions/passages.ts
-var N_ = 330;
-function P_(e) {
+var P_ = 330;
+function F_(e) {
 	return (ht(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var F_ = class {
+var I_ = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -10271,7 +10276,7 @@ var F_ = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = P_(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = F_(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -10283,7 +10288,7 @@ var F_ = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), N_) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), P_) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -10295,24 +10300,24 @@ var F_ = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function I_() {
+function L_() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function L_(e) {
-	return await I_()?.available({
+async function R_(e) {
+	return await L_()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function R_(e) {
-	return await I_()?.install({
+async function z_(e) {
+	return await L_()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function z_(e, t, n, r) {
-	let i = I_();
+function B_(e, t, n, r) {
+	let i = L_();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -10337,16 +10342,16 @@ function z_(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var B_ = 500, V_ = 3, H_ = 20, U_ = 6e4, W_ = /* @__PURE__ */ new Set([
+var V_ = 500, H_ = 3, U_ = 20, W_ = 6e4, G_ = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), G_ = (e) => new Promise((t) => setTimeout(t, e)), K_ = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function q_({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), K_ = (e) => new Promise((t) => setTimeout(t, e)), q_ = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function J_({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var J_ = class {
+var Y_ = class {
 	context;
 	language;
 	onFailure;
@@ -10358,7 +10363,7 @@ var J_ = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, L_(t).then((t) => {
+		this.context = e, this.language = t, this.onFailure = n, R_(t).then((t) => {
 			t !== "available" && this.fail(new i("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
@@ -10371,8 +10376,8 @@ var J_ = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		K_(e) && t !== this.announcement.sender && this.announce(t);
-		let n = K_(e) && this.announcement.isAccepted && q_(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		q_(e) && t !== this.announcement.sender && this.announce(t);
+		let n = q_(e) && this.announcement.isAccepted && J_(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -10387,21 +10392,21 @@ var J_ = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && K_(this.context.store.get()) && this.fail(a(e));
+			this.announcement === t && q_(this.context.store.get()) && this.fail(a(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new F_((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new I_((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let a = G_(B_ << r), o = await z_(e, this.language, n, (e, n) => {
+			let a = K_(V_ << r), o = await B_(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = o ? r + 1 : 0, r === V_) return this.fail(new i("speech_failed", o));
+			if (t.finish(), r = o ? r + 1 : 0, r === H_) return this.fail(new i("speech_failed", o));
 			await a;
 		}
 	}
@@ -10409,7 +10414,7 @@ var J_ = class {
 		let { store: n, room: r } = this.context, o = performance.now(), s = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - o < U_ : s++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - o < W_ : s++ === 0);
 		}, async () => {
 			if (!this.announcement.isAccepted) throw new i("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - o);
@@ -10429,11 +10434,11 @@ var J_ = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = a(e);
-			if (n === H_ || !W_.has(t)) throw e;
-			await G_(Math.max(r, n * 1e3));
+			if (n === U_ || !G_.has(t)) throw e;
+			await K_(Math.max(r, n * 1e3));
 		}
 	}
-}, Y_ = class {
+}, X_ = class {
 	context;
 	own = null;
 	stops = 0;
@@ -10449,25 +10454,25 @@ var J_ = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await L_(e) !== "available" && !await R_(e)) throw new i("speech_unavailable");
-		n === this.stops && (this.own = new J_(this.context, e, t));
+		if (await R_(e) !== "available" && !await z_(e)) throw new i("speech_unavailable");
+		n === this.stops && (this.own = new Y_(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, X_ = "sotto data 1", Z_ = 6e4, Q_ = 3e4, $_ = 12, ev = 64, tv = new TextDecoder("utf-8", {
+}, Z_ = "sotto data 1", Q_ = 6e4, $_ = 3e4, ev = 12, tv = 64, nv = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), nv = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function rv({ mls: e }, { label: t, sender: n }, r) {
-	return _(g(X_), e.authenticator, y(g(t)), y(g(n)), r);
+}), rv = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function iv({ mls: e }, { label: t, sender: n }, r) {
+	return _(g(Z_), e.authenticator, y(g(t)), y(g(n)), r);
 }
-async function iv(e, t, n) {
+async function av(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take($_)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, ev), r.subarray(ev)], o = await crypto.subtle.importKey("raw", new Uint8Array(nv(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
-	if (!await crypto.subtle.verify("Ed25519", o, i, rv(e, t, a))) throw Error("invalid signature");
+		iv: n.take(ev)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, tv), r.subarray(tv)], o = await crypto.subtle.importKey("raw", new Uint8Array(rv(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
+	if (!await crypto.subtle.verify("Ed25519", o, i, iv(e, t, a))) throw Error("invalid signature");
 	let s = new w(a), [c, l, u] = [
 		s.integer(6),
 		s.bytes16(),
@@ -10476,20 +10481,20 @@ async function iv(e, t, n) {
 	if (l.length > 128 || s.left > 6e4) throw Error("too large");
 	return {
 		sequence: c,
-		topic: tv.decode(l),
-		to: tv.decode(u),
+		topic: nv.decode(l),
+		to: nv.decode(u),
 		payload: s.take(s.left)
 	};
 }
-var av = class {
+var ov = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", g(X_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", g(Z_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), Q_), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), $_), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -10505,8 +10510,8 @@ var av = class {
 	async seal(e, t, { topic: n, to: r, payload: a }) {
 		let o = this.epochs.get(e);
 		if (!o) throw new i("e2ee_no_key");
-		if (r && !nv(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
-		let s = _(v(++this.sequence, 6), y(g(n)), y(g(r)), a), c = await o.mls.sign(rv(o, t, s)), l = crypto.getRandomValues(new Uint8Array($_));
+		if (r && !rv(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
+		let s = _(v(++this.sequence, 6), y(g(n)), y(g(r)), a), c = await o.mls.sign(iv(o, t, s)), l = crypto.getRandomValues(new Uint8Array(ev));
 		return _(v(e, 4), l, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: l
@@ -10515,30 +10520,30 @@ var av = class {
 	async open(e, t) {
 		let n = new w(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await iv(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await av(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(nv(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(rv(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, ov = 59e3, sv = 16, cv = 16 << 20, lv = 6e4;
-async function* uv(e) {
+}, sv = 59e3, cv = 16, lv = 16 << 20, uv = 6e4;
+async function* dv(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? g(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += ov) yield t.subarray(e, e + ov);
+			for (let e = 0; e < t.length; e += sv) yield t.subarray(e, e + sv);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var dv = class {
+var fv = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= sv;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= cv;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new i("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -10549,7 +10554,7 @@ var dv = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: cv }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: lv }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -10564,7 +10569,7 @@ var dv = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), lv);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), uv);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new i("interrupted", t)), this.remove(e);
@@ -10572,35 +10577,35 @@ var dv = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, fv = 8, pv = new TextDecoder("utf-8", { ignoreBOM: !0 }), mv = () => crypto.getRandomValues(new Uint8Array(fv));
-function hv(e) {
+}, pv = 8, mv = new TextDecoder("utf-8", { ignoreBOM: !0 }), hv = () => crypto.getRandomValues(new Uint8Array(pv));
+function gv(e) {
 	let t = g(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new i("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
 	return y(t);
 }
-function gv(e, t) {
+function _v(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? g(e) : new Uint8Array(e);
 	if (n.length > t) throw new i("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function _v(e, t) {
+function vv(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function vv(e, t, n) {
+function yv(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var yv = class {
+var bv = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new dv();
+	streams = new fv();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -10614,10 +10619,10 @@ var yv = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		_v(n, i), hv(e), await this.channels.send({
+		vv(n, i), gv(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: gv(t, Z_)
+			payload: _v(t, Q_)
 		}, r);
 	}
 	flush() {
@@ -10632,7 +10637,7 @@ var yv = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new i("bad_request", "a request needs a recipient");
-		let a = mv(), o = _(a, hv(t), gv(n, ov)), s;
+		let a = hv(), o = _(a, gv(t), _v(n, sv)), s;
 		try {
 			return await new Promise((n, c) => {
 				s = setTimeout(() => c(new i("timeout", `no answer to ${t}`)), r), this.pending.set(e + ee(a), (e, r) => {
@@ -10648,19 +10653,19 @@ var yv = class {
 		}
 	}
 	onRequest(e, t) {
-		return vv(this.requestHandlers, e, t);
+		return yv(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		_v(n, r);
-		let a = mv(), o = (e, ...t) => this.channels.send({
+		vv(n, r);
+		let a = hv(), o = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: _(a, ...t)
 		});
-		await o("stream", hv(e), gv(t instanceof File ? t.name : "", ov));
+		await o("stream", gv(e), _v(t instanceof File ? t.name : "", sv));
 		let { interruptions: s } = this.channels, c = 0;
 		try {
-			for await (let e of uv(t instanceof Blob ? t.stream() : t)) if (await o("chunk", v(c++, 4), e), this.channels.interruptions !== s) break;
+			for await (let e of dv(t instanceof Blob ? t.stream() : t)) if (await o("chunk", v(c++, 4), e), this.channels.interruptions !== s) break;
 			if (this.channels.interruptions !== s) throw new i("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw o("chunk", v(c + 1, 4)).catch(() => void 0), e;
@@ -10668,7 +10673,7 @@ var yv = class {
 		await o("chunk", v(c, 4));
 	}
 	onStream(e, t) {
-		return vv(this.streamHandlers, e, t);
+		return yv(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -10676,9 +10681,9 @@ var yv = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new w(r), a = i.take(fv);
+		let i = new w(r), a = i.take(pv);
 		if (t === "sotto.chunk") return this.streams.append(n, ee(a), i.integer(4), i.take(i.left));
-		let [o, s] = [pv.decode(i.bytes16()), pv.decode(i.take(i.left))];
+		let [o, s] = [mv.decode(i.bytes16()), mv.decode(i.take(i.left))];
 		t === "sotto.response" && this.pending.get(n + ee(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
@@ -10692,7 +10697,7 @@ var yv = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = gv(await i?.(r, e) ?? "", ov);
+			o = _v(await i?.(r, e) ?? "", sv);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
@@ -10702,16 +10707,16 @@ var yv = class {
 			payload: _(t, y(g(a)), o)
 		}).catch(() => void 0);
 	}
-}, bv = {
+}, xv = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, xv = 262144, Sv = 16 << 20, Cv = 15e3, wv = 1e4, Tv = 20;
-function Ev(e) {
+}, Sv = 262144, Cv = 16 << 20, wv = 15e3, Tv = 1e4, Ev = 20;
+function Dv(e) {
 	return new Promise((t) => {
-		setTimeout(t, Tv), e && (e.onbufferedamountlow = t);
+		setTimeout(t, Ev), e && (e.onbufferedamountlow = t);
 	});
 }
-var Dv = class {
+var Ov = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -10728,7 +10733,7 @@ var Dv = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new av();
+		let e = this.cipher = new ov();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -10741,22 +10746,22 @@ var Dv = class {
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? bv.lossy : bv.reliable, r = performance.now() + Cv, a = t ? 0 : performance.now() + wv;
+		let n = t ? xv.lossy : xv.reliable, r = performance.now() + wv, a = t ? 0 : performance.now() + Tv;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < a);) {
 				if (performance.now() > r) throw new i("network", "the data channel was not writable within 15 seconds");
-				await Ev(this.channels.get(n));
+				await Dv(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
 		let { interruptions: e } = this;
-		return this.enqueue(bv.reliable, async () => {
-			let t = this.channels.get(bv.reliable), { peer: n } = this.room, r = performance.now() + Cv;
+		return this.enqueue(xv.reliable, async () => {
+			let t = this.channels.get(xv.reliable), { peer: n } = this.room, r = performance.now() + wv;
 			if (t) {
 				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
 					if (performance.now() > r) throw new i("network", "the server did not take the queued data within 15 seconds");
-					await Ev();
+					await Dv();
 				}
 				if (!n || this.room.peer !== n) throw new i("session_gone");
 				if (this.interruptions !== e) throw new i("interrupted", "a failover may have lost queued data");
@@ -10780,8 +10785,8 @@ var Dv = class {
 		if (s.policy === "off") throw new i("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!c) throw new i("e2ee_unsupported");
 		let l = this.obtainChannel(e);
-		if (l?.readyState !== "open" || l.bufferedAmount > xv) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(X_);
+		if (l?.readyState !== "open" || l.bufferedAmount > Sv) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(Z_);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new i("e2ee_consent");
 		if (n && this.hasJoiningRecipient(c, u, t.to)) return !1;
 		let f = await c.seal(u, {
@@ -10794,18 +10799,18 @@ var Dv = class {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === bv.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = xv / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === xv.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = Sv / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + wv, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await Ev();
+		let n = performance.now() + Tv, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await Dv();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(bv).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(xv).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await Ev();
+			for (; t.isEarly(e) && performance.now() < i;) await Dv();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -10818,17 +10823,17 @@ var Dv = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(bv.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > Sv) {
+		n.startsWith(xv.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > Cv) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + Cv;
+			let t = performance.now() + wv;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, Ov = class {
+}, kv = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10866,31 +10871,31 @@ var Dv = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, kv = (e, t, n) => new Ov(e, t).update(n).digest();
-kv.create = (e, t) => new Ov(e, t);
+}, Av = (e, t, n) => new kv(e, t).update(n).digest();
+Av.create = (e, t) => new kv(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function Av(e, t, n) {
-	return Ma(e), n === void 0 && (n = new Uint8Array(e.outputLen)), kv(e, n, t);
+function jv(e, t, n) {
+	return Ma(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Av(e, n, t);
 }
-var jv = /* @__PURE__ */ Uint8Array.of(0), Mv = /* @__PURE__ */ Uint8Array.of();
-function Nv(e, t, n, r = 32) {
+var Mv = /* @__PURE__ */ Uint8Array.of(0), Nv = /* @__PURE__ */ Uint8Array.of();
+function Pv(e, t, n, r = 32) {
 	Ma(e), Aa(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Mv : ja(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = kv.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) jv[0] = e + 1, c.update(e === 0 ? Mv : l).update(n).update(jv).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Ia(l, jv), o.slice(0, r);
+	n === void 0 ? n = Nv : ja(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Av.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Mv[0] = e + 1, c.update(e === 0 ? Nv : l).update(n).update(Mv).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Ia(l, Mv), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Pv(e, t, n) {
+function Fv(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Fv(e, t, n) {
+function Iv(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Iv = class {
+var Lv = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10942,7 +10947,7 @@ var Iv = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Lv = /* @__PURE__ */ Uint32Array.from([
+}, Rv = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10951,7 +10956,7 @@ var Iv = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Rv = /* @__PURE__ */ Uint32Array.from([
+]), zv = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -11016,7 +11021,7 @@ var Iv = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), zv = /* @__PURE__ */ new Uint32Array(64), Bv = class extends Iv {
+]), Bv = /* @__PURE__ */ new Uint32Array(64), Vv = class extends Lv {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -11037,63 +11042,63 @@ var Iv = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) zv[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Bv[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = zv[e - 15], n = zv[e - 2], r = Ra(t, 7) ^ Ra(t, 18) ^ t >>> 3, i = Ra(n, 17) ^ Ra(n, 19) ^ n >>> 10;
-			zv[e] = i + zv[e - 7] + r + zv[e - 16] | 0;
+			let t = Bv[e - 15], n = Bv[e - 2], r = Ra(t, 7) ^ Ra(t, 18) ^ t >>> 3, i = Ra(n, 17) ^ Ra(n, 19) ^ n >>> 10;
+			Bv[e] = i + Bv[e - 7] + r + Bv[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Ra(o, 6) ^ Ra(o, 11) ^ Ra(o, 25), u = l + t + Pv(o, s, c) + Rv[e] + zv[e] | 0, d = (Ra(n, 2) ^ Ra(n, 13) ^ Ra(n, 22)) + Fv(n, r, i) | 0;
+			let t = Ra(o, 6) ^ Ra(o, 11) ^ Ra(o, 25), u = l + t + Fv(o, s, c) + zv[e] + Bv[e] | 0, d = (Ra(n, 2) ^ Ra(n, 13) ^ Ra(n, 22)) + Iv(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Ia(zv);
+		Ia(Bv);
 	}
 	destroy() {
 		this.set(0, 0, 0, 0, 0, 0, 0, 0), Ia(this.buffer);
 	}
-}, Vv = class extends Bv {
-	A = Lv[0] | 0;
-	B = Lv[1] | 0;
-	C = Lv[2] | 0;
-	D = Lv[3] | 0;
-	E = Lv[4] | 0;
-	F = Lv[5] | 0;
-	G = Lv[6] | 0;
-	H = Lv[7] | 0;
+}, Hv = class extends Vv {
+	A = Rv[0] | 0;
+	B = Rv[1] | 0;
+	C = Rv[2] | 0;
+	D = Rv[3] | 0;
+	E = Rv[4] | 0;
+	F = Rv[5] | 0;
+	G = Rv[6] | 0;
+	H = Rv[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Hv = /* @__PURE__ */ Ua(() => new Vv(), /* @__PURE__ */ Wa(1)), { subtle: Uv } = crypto, Wv = {
+}, Uv = /* @__PURE__ */ Ua(() => new Hv(), /* @__PURE__ */ Wa(1)), { subtle: Wv } = crypto, Gv = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Gv = {
+}, Kv = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Kv = 1, qv = 204800, Jv = 7948800, Yv = 16, Xv = 25, Zv = 16, Qv = (e, t) => g(`sotto ${e} 1 ${t}`), $v = v(0, 1);
-async function ey(e, t, n) {
+}, qv = 1, Jv = 204800, Yv = 7948800, Xv = 16, Zv = 25, Qv = 16, $v = (e, t) => g(`sotto ${e} 1 ${t}`), ey = v(0, 1);
+async function ty(e, t, n) {
 	let r = new w(t);
-	if (r.integer(1) !== Wv.identity) throw C();
+	if (r.integer(1) !== Gv.identity) throw C();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw C();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
 	let l = await pa(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await ua(l, _(Qv(e.service, "identity"), $v, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await ua(l, _($v(e.service, "identity"), ey, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new w(a);
-	if (u.integer(1) !== Kv) throw C();
+	if (u.integer(1) !== qv) throw C();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -11101,7 +11106,7 @@ async function ey(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Jv) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Yv) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -11111,7 +11116,7 @@ async function ey(e, t, n) {
 		chain: s
 	};
 }
-async function ty(e) {
+async function ny(e) {
 	if (e.keys.has(1) && await To()) return {
 		suite: 1,
 		kem: xo
@@ -11122,27 +11127,27 @@ async function ty(e) {
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function ny(e, t, n) {
-	let r = await n.generate(), i = _(v(Wv.open, 1), v(Kv, 1), v(t, 2), e.hash), { enc: a, context: o } = await ga(n, ma, e.keys.get(t), _(Qv(e.service, "open"), $v, i)), s = _(i, y(a), y(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function ry(e, t, n) {
+	let r = await n.generate(), i = _(v(Gv.open, 1), v(qv, 1), v(t, 2), e.hash), { enc: a, context: o } = await ga(n, ma, e.keys.get(t), _($v(e.service, "open"), ey, i)), s = _(i, y(a), y(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => ry(e.service, n, r, c, s, t)
+		finish: (t) => iy(e.service, n, r, c, s, t)
 	};
 }
-async function ry(e, t, n, r, a, o) {
+async function iy(e, t, n, r, a, o) {
 	let s = new w(o);
-	if (s.integer(1) !== Wv.accept) throw C();
-	let c = s.take(Yv), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== Gv.accept) throw C();
+	let c = s.take(Xv), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await iy(e, r, await (await _a(t, ha, n, l, _(Qv(e, "accept"), $v, await te(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await ay(e, r, await (await _a(t, ha, n, l, _($v(e, "accept"), ey, await te(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!b(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new ay(e, c, d.binding, d.toService, d.toClient);
+	return new oy(e, c, d.binding, d.toService, d.toClient);
 }
-async function iy(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [v(e.length, 4), e]), o = await te(_(Qv(e, "transcript"), $v, ...a)), s = Av(Hv, n, t);
+async function ay(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [v(e.length, 4), e]), o = await te(_($v(e, "transcript"), ey, ...a)), s = jv(Uv, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Nv(Hv, s, _(Qv(e, t), $v, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Uv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Pv(Uv, s, _($v(e, t), ey, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Wv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -11155,7 +11160,7 @@ async function iy(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var ay = class {
+var oy = class {
 	id;
 	binding;
 	service;
@@ -11167,15 +11172,15 @@ var ay = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = _(v(Wv.data, 1), this.id, v(this.sent++, 8));
-		if (t.length + e.length + Zv > qv) throw new i("too_large");
-		return _(t, new Uint8Array(await Uv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = _(v(Gv.data, 1), this.id, v(this.sent++, 8));
+		if (t.length + e.length + Qv > Jv) throw new i("too_large");
+		return _(t, new Uint8Array(await Wv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Xv);
-		if (!b(t, _(v(Wv.data, 1), this.id, v(this.came++, 8)))) throw C();
+		let t = e.slice(0, Zv);
+		if (!b(t, _(v(Gv.data, 1), this.id, v(this.came++, 8)))) throw C();
 		try {
-			return new Uint8Array(await Uv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Xv)));
+			return new Uint8Array(await Wv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Zv)));
 		} catch {
 			throw C();
 		}
@@ -11187,21 +11192,21 @@ var ay = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: _(Qv(this.service, "frame"), $v, v(e, 1), n)
+			additionalData: _($v(this.service, "frame"), ey, v(e, 1), n)
 		};
 	}
 };
-function oy(e) {
+function sy(e) {
 	let t = g(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var sy = 2e4, cy = 6e4, ly = 33e5, uy = class extends i {
+var cy = 2e4, ly = 6e4, uy = 33e5, dy = class extends i {
 	reason;
 	constructor(e) {
-		super(e === Gv.busy ? "busy" : e === Gv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Kv.busy ? "busy" : e === Kv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, dy = class {
+}, fy = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -11229,7 +11234,7 @@ var sy = 2e4, cy = 6e4, ly = 33e5, uy = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Wv.reset) throw new uy(t[t.length - 1] ?? 0);
+		if (t[0] === Gv.reset) throw new dy(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -11240,7 +11245,7 @@ var sy = 2e4, cy = 6e4, ly = 33e5, uy = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, fy = class {
+}, py = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -11254,7 +11259,7 @@ var sy = 2e4, cy = 6e4, ly = 33e5, uy = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < ly;
+		return !this.over && Date.now() - this.since < uy;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -11262,7 +11267,7 @@ var sy = 2e4, cy = 6e4, ly = 33e5, uy = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(oy(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(sy(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -11273,14 +11278,14 @@ var sy = 2e4, cy = 6e4, ly = 33e5, uy = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Wv.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), cy));
+				let e = await this.session.open(await this.frames.expect(Gv.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), ly));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, py = class {
+}, my = class {
 	way;
 	peer = null;
 	line = null;
@@ -11301,11 +11306,11 @@ var sy = 2e4, cy = 6e4, ly = 33e5, uy = class extends i {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + sy;
+		let n = Date.now() + cy;
 		for (let r = 0;; r++) {
-			let a = await hy(n, this.open()), o = a.received;
+			let a = await gy(n, this.open()), o = a.received;
 			try {
-				return await hy(n, a.ask(typeof e == "function" ? await e() : e));
+				return await gy(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -11322,33 +11327,33 @@ var sy = 2e4, cy = 6e4, ly = 33e5, uy = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof uy) || t.reason !== Gv.identity || e > 0) throw t;
+			if (!(t instanceof dy) || t.reason !== Kv.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new dy(o);
-			await hy(Date.now() + sy, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Wv.identify])), this.peer = await ey(n, await e.expect(Wv.identity), Date.now()));
-			let { suite: t, kem: a } = await ty(this.peer), s = await ny(this.peer, t, a);
+			let e = new fy(o);
+			await gy(Date.now() + cy, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Gv.identify])), this.peer = await ty(n, await e.expect(Gv.identity), Date.now()));
+			let { suite: t, kem: a } = await ny(this.peer), s = await ry(this.peer, t, a);
 			e.send(s.frame);
-			let c = new fy(e, await s.finish(await e.expect(Wv.accept)), i);
+			let c = new py(e, await s.finish(await e.expect(Gv.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function my(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new dy(n(e, t));
+async function hy(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new fy(n(e, t));
 	try {
-		return await hy(Date.now() + sy, r.opened().then(() => (r.send(new Uint8Array([Wv.identify])), r.expect(Wv.identity))));
+		return await gy(Date.now() + cy, r.opened().then(() => (r.send(new Uint8Array([Gv.identify])), r.expect(Gv.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function hy(e, t) {
+async function gy(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -11359,15 +11364,15 @@ async function hy(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function gy(e) {
+function _y(e) {
 	return e.startsWith("b_");
 }
-var _y = class extends i {}, vy = class {
+var vy = class extends i {}, yy = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new py({
+		this.domain = e.domain, this.asking = new my({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -11385,9 +11390,9 @@ var _y = class extends i {}, vy = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw yy(r);
+			throw by(r);
 		}
-		throw yy({
+		throw by({
 			status: r,
 			headers: i,
 			body: a
@@ -11427,26 +11432,26 @@ var _y = class extends i {}, vy = class {
 		};
 	}
 };
-function yy({ headers: e, body: t }) {
+function by({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new _y(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new vy(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var by = 16, xy = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await te(_(g(e), v(0, 1), t))).subarray(0, by))));
-async function Sy(e) {
-	return (await xy(e)).join(".");
+var xy = 16, Sy = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await te(_(g(e), v(0, 1), t))).subarray(0, xy))));
+async function Cy(e) {
+	return (await Sy(e)).join(".");
 }
-function Cy(e) {
-	return wy(e, async (e, t) => t);
+function wy(e) {
+	return Ty(e, async (e, t) => t);
 }
-async function wy({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Ty(e, n) : e, c = new vy(s, r, i);
+async function Ty({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Ey(e, n) : e, c = new yy(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(S(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await Sy(s),
+				fingerprint: await Cy(s),
 				basis: o
 			},
 			keys: n.map(S),
@@ -11456,8 +11461,8 @@ async function wy({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function Ty(e, t) {
-	let n = await xy(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function Ey(e, t) {
+	let n = await Sy(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -11465,12 +11470,12 @@ async function Ty(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function Ey(e) {
-	let t = await Dy(e);
+async function Dy(e) {
+	let t = await Oy(e);
 	if (t?.pin === "differs") throw new i("identity_changed");
 	return t?.service ?? null;
 }
-async function Dy(e) {
+async function Oy(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -11483,15 +11488,15 @@ async function Dy(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return Oy(ky(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	return ky(Ay(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function Oy(e, t) {
+async function ky(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await jy(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await My(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -11505,7 +11510,7 @@ async function Oy(e, t) {
 		pinned: i
 	};
 }
-function ky(e) {
+function Ay(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -11513,22 +11518,22 @@ function ky(e) {
 		roots: n.map((e) => S(String(e)))
 	};
 }
-function Ay(e, t) {
+function jy(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => b(e, t)));
 }
-async function jy({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => My(await te(e))))];
+async function My({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => Ny(await te(e))))];
 }
-function My(e) {
+function Ny(e) {
 	return ee(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function Ny(e, t) {
-	let n = await wy(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function Py(e, t) {
+	let n = await Ty(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: a } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!a) throw new i("no_keys");
 		return {
-			...ky(a),
+			...Ay(a),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -11536,10 +11541,10 @@ async function Ny(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await my(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await hy(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await ey({
+			chain: (await ty({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -11550,9 +11555,9 @@ async function Ny(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function Py(e, t) {
+function Fy(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await Ey((e, t) => fetch(n + String(e), t));
+		let e = await Dy((e, t) => fetch(n + String(e), t));
 		if (!e) throw new i("no_accounts");
 		return {
 			known: e,
@@ -11563,14 +11568,14 @@ function Py(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => Cy(await r()),
-		fetchKmsTrust: async (e) => Ny(await r(), e)
+		fetchIssuer: async () => wy(await r()),
+		fetchKmsTrust: async (e) => Py(await r(), e)
 	};
 }
-function Fy(e, t) {
+function Iy(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function Iy(e, t = e) {
+function Ly(e, t = e) {
 	if (e.readyState === "ended") throw new Te("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
@@ -11583,7 +11588,7 @@ function Iy(e, t = e) {
 	}, 100);
 	return n;
 }
-var Ly = class extends Ee {
+var Ry = class extends Ee {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -11596,13 +11601,13 @@ var Ly = class extends Ee {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: Iy(r),
+			device: Ly(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => Iy(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => Ly(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -11614,8 +11619,8 @@ var Ly = class extends Ee {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				Fy(e, t.kind);
-				let n = Iy(e, t);
+				Iy(e, t.kind);
+				let n = Ly(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -11629,17 +11634,17 @@ var Ly = class extends Ee {
 	}
 };
 // sdk/src/origin.ts
-function Ry(e) {
+function zy(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof i) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new i("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new i("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/audio.ts
-var zy = [
+var By = [
 	523.25,
 	659.25,
 	783.99
-], By = 1400, Vy = class {
+], Vy = 1400, Hy = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -11664,44 +11669,44 @@ var zy = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		je() && await document.createElement("audio").setSinkId(e), xe("speaker", e), await Promise.all([...this.sinks.values()].map((e) => Uy(e)));
+		je() && await document.createElement("audio").setSinkId(e), xe("speaker", e), await Promise.all([...this.sinks.values()].map((e) => Wy(e)));
 	}
 	async updateSpeaker() {
 		let e = (await Me()).speaker.some((e) => e.id === be("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => Uy(t, e)));
+		await Promise.all([...this.sinks.values()].map((t) => Wy(t, e)));
 	}
-	async chime(e = zy) {
+	async chime(e = By) {
 		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = document.createElement("audio");
-		await Uy(r);
+		await Wy(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, By)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Vy)), r.srcObject = null, await t.close();
 	}
 	add(e) {
 		let t = document.createElement("audio");
 		return t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await Uy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await Wy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, Hy = /* @__PURE__ */ new WeakMap();
-async function Uy(e, t = !0) {
+}, Uy = /* @__PURE__ */ new WeakMap();
+async function Wy(e, t = !0) {
 	if (!je()) return;
-	let n = Promise.resolve(Hy.get(e)).then(() => {
+	let n = Promise.resolve(Uy.get(e)).then(() => {
 		let n = t ? be("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	Hy.set(e, n), await n, Hy.get(e) !== n && await Hy.get(e);
+	Uy.set(e, n), await n, Uy.get(e) !== n && await Uy.get(e);
 }
 // sdk/src/playback.ts
-var Wy = (e, t) => `${e}/${t}`, Gy = class extends Vy {
+var Gy = (e, t) => `${e}/${t}`, Ky = class extends Hy {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -11715,7 +11720,7 @@ var Wy = (e, t) => `${e}/${t}`, Gy = class extends Vy {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, Wy(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, Gy(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
@@ -11723,7 +11728,7 @@ var Wy = (e, t) => `${e}/${t}`, Gy = class extends Vy {
 	}
 };
 // sdk/src/trackstats.ts
-function Ky(e, t) {
+function qy(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -11742,7 +11747,7 @@ function Ky(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function qy(e, t) {
+function Jy(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -11751,15 +11756,15 @@ function qy(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var Jy = [
+var Yy = [
 	"microphone",
 	"camera",
 	"screen"
-], Yy = 1e3;
-function Xy(e, t = [...Jy, "screen-audio"]) {
+], Xy = 1e3;
+function Zy(e, t = [...Yy, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var Zy = class {
+var Qy = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -11768,45 +11773,45 @@ var Zy = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: a, publishing: o } = this.parts;
-		Xy(e, n ? ["screen"] : Jy), Fy(t, e === "microphone" ? "audio" : "video"), n && Fy(n, "audio");
+		Zy(e, n ? ["screen"] : Yy), Iy(t, e === "microphone" ? "audio" : "video"), n && Iy(n, "audio");
 		for (let t of n ? [e, "screen-audio"] : [e]) if (!Le(r.get(), t)) throw new i("forbidden", `the token does not allow the source ${t}`);
 		let s = n ? [t, n] : [t];
 		if (a.supplied.set(e, s), this.closeSource(e), this.followTracks(e, t, s), e !== "screen" && t.enabled || await o.set(e, !1), t.enabled && (a.supplied.get(e) === s && await o.set(e, !0), !r.get().own[e].on)) throw new i("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		Xy(e, Jy), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		Zy(e, Yy), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		Xy(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		Zy(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: a } = this.parts;
-		if (Xy(t), n && !Le(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
+		if (Zy(t), n && !Le(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
 		let o = this.subscribing.then(async () => {
-			this.subscriptions.set(Wy(e, t), n), a.subscribe();
+			this.subscriptions.set(Gy(e, t), n), a.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && a.peer && await a.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = o.catch(() => void 0), await o;
 	}
 	setVolume(e, t, n) {
-		if (Xy(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(Wy(e, t), n), this.parts.playback.applyVolumes();
+		if (Zy(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(Gy(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		Xy(t);
+		Zy(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = qy(n, r);
-		await new Promise((e) => setTimeout(e, Yy));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? Ky(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = Jy(n, r);
+		await new Promise((e) => setTimeout(e, Xy));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? qy(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Le(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(Wy(e, t)) ?? this.parts.autoSubscribe;
+		let t = Le(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(Gy(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	handleEnded(e) {
@@ -11839,11 +11844,11 @@ var Zy = class {
 	}
 };
 // sdk/src/meeting.ts
-async function Qy(e) {
-	let t = new $y(e);
+async function $y(e) {
+	let t = new eb(e);
 	return await t.join(), t;
 }
-var $y = class {
+var eb = class {
 	tracks;
 	data;
 	captions;
@@ -11867,7 +11872,7 @@ var $y = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: d, subscribe: f, dispatch: p } = x_(cn(n, "en"), ln);
+		let { get: d, subscribe: f, dispatch: p } = S_(cn(n, "en"), ln);
 		this.store = {
 			get: d,
 			subscribe: f,
@@ -11875,11 +11880,11 @@ var $y = class {
 		}, p({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new Ly((e) => void this.tracks.handleEnded(e));
+		}), this.media = new Ry((e) => void this.tracks.handleEnded(e));
 		let m = navigator.mediaCapabilities;
 		this.publishing = new ze(this.store, this.media, {
 			codec: s,
-			scalability: b_(s, m?.encodingInfo.bind(m)),
+			scalability: x_(s, m?.encodingInfo.bind(m)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -11889,11 +11894,11 @@ var $y = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), Qe(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new Gy(this.speakers, this.store), this.stay = new v_(this.store, this.publishing, this.sinks, {
+		}), Qe(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new Ky(this.speakers, this.store), this.stay = new y_(this.store, this.publishing, this.sinks, {
 			socket: Se(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: Py(e, u),
+			identity: Fy(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -11904,31 +11909,31 @@ var $y = class {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, i_), this.tracks = new Zy({
+		}, i_), this.tracks = new Qy({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new Y_({
+		}), this.captions = new X_({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.channels = new Dv(this.store, this.stay, a), this.data = new yv(this.channels), f((e) => {
-			this.draw(e), j_(e.screen === "meeting"), this.emit("change", this);
+		}), this.channels = new Ov(this.store, this.stay, a), this.data = new bv(this.channels), f((e) => {
+			this.draw(e), M_(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new T_((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new E_((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(Ry(this.server));
+			await this.stay.enter().catch(zy(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -11992,7 +11997,7 @@ var $y = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return tb(this.store.get());
+		return nb(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -12014,7 +12019,7 @@ var $y = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = eb(t, n), i = new S_(e, (t) => {
+		let r = tb(t, n), i = new C_(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -12022,7 +12027,7 @@ var $y = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(wn(this.store.get()), eb(e, t))?.track ?? null;
+		return this.find(wn(this.store.get()), tb(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -12049,7 +12054,7 @@ var $y = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", tb(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", nb(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -12072,7 +12077,7 @@ var $y = class {
 		let t = wn(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(C_(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(w_(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -12086,35 +12091,35 @@ var $y = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: $y,
-	Tracks: Zy,
-	DataExchange: yv,
-	Captions: Y_
+	Meeting: eb,
+	Tracks: Qy,
+	DataExchange: bv,
+	Captions: X_
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var eb = (e, t) => t === "screen" ? `${e}/screen` : e, tb = ({ link: e, media: t }) => ({
+var tb = (e, t) => t === "screen" ? `${e}/screen` : e, nb = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function nb({ server: e, room: t, hostToken: n }) {
-	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(Ry(e))).hostToken;
+async function rb({ server: e, room: t, hostToken: n }) {
+	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(zy(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var rb = {
+var ib = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, ib = 18e5, ab = class {
+}, ab = 18e5, ob = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < ib || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < ab || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -12129,8 +12134,8 @@ var rb = {
 			at: Date.now()
 		});
 	}
-}, ob = (e) => Math.min(6e4, 1e3 * e / 3);
-function sb(e, t, n = globalThis) {
+}, sb = (e) => Math.min(6e4, 1e3 * e / 3);
+function cb(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -12142,7 +12147,7 @@ function sb(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var cb = 100, lb = 20, ub = class {
+var lb = 100, ub = 20, db = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -12160,7 +12165,7 @@ var cb = 100, lb = 20, ub = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === cb) {
+		if (!this.collecting || this.collecting.uris.length === lb) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -12170,7 +12175,7 @@ var cb = 100, lb = 20, ub = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, lb)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, ub)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -12179,15 +12184,15 @@ var cb = 100, lb = 20, ub = class {
 		}
 	}
 };
-function db(e, t) {
-	let n = new ub(`kms://${e}/keys/`, async (e) => {
+function fb(e, t) {
+	let n = new db(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function fb(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new ub(n, async (e) => {
+function pb(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new db(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
 			resourceIds: x(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
@@ -12197,7 +12202,7 @@ function fb(e, t) {
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var pb = {
+var mb = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -12207,7 +12212,7 @@ var pb = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, mb = class {
+}, hb = class {
 	caller;
 	asking;
 	fetchKey;
@@ -12215,7 +12220,7 @@ var pb = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = fb(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = db(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new py({
+		this.caller = n, this.markDirect = pb(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = fb(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new my({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -12228,13 +12233,13 @@ var pb = {
 		});
 	}
 	async createKeys(e, t) {
-		return yb(await this.ask("create", "/keys", {
+		return bb(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return bb((await this.ask("retrieve", e)).key);
+		return xb((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = S(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
@@ -12245,12 +12250,12 @@ var pb = {
 		};
 	}
 	async bindKey(e, t) {
-		return bb((await this.ask("update", e, { resourceUri: t })).key);
+		return xb((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...gb(t),
+			..._b(t),
 			more: !0
 		}));
 	}
@@ -12263,7 +12268,7 @@ var pb = {
 			after: t
 		} : n);
 		return {
-			...gb(r),
+			..._b(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -12271,7 +12276,7 @@ var pb = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return yb(await this.ask("retrieve", `${e}/keys`, t));
+		return bb(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -12319,7 +12324,7 @@ var pb = {
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(hb(t).output);
+		return String(gb(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -12328,10 +12333,10 @@ var pb = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = gb(e), n = [...t.authorizations];
+		let t = _b(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = gb(e).authorizations;
-			if (n.push(...a), n.length > _b) throw new i("internal", `more than ${_b} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = _b(e).authorizations;
+			if (n.push(...a), n.length > vb) throw new i("internal", `more than ${vb} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -12359,7 +12364,7 @@ var pb = {
 			requestId: ms(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), hb(await this.reach(t))) : hb(n);
+		return n.status === 499 ? (this.asking.close(), gb(await this.reach(t))) : gb(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -12384,23 +12389,23 @@ var pb = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", hb(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", gb(o), this.shown = i;
 	}
 };
-function hb(e) {
+function gb(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? pb[t] ?? "internal", n.slice(r.length));
+	throw new i(a ?? mb[t] ?? "internal", n.slice(r.length));
 }
-var gb = (e) => ({
-	...vb,
+var _b = (e) => ({
+	...yb,
 	...e.resource
-}), _b = 5e4, vb = {
+}), vb = 5e4, yb = {
 	keyUris: [],
 	authorizations: []
-}, yb = (e) => Promise.all((e.keys ?? []).map(bb));
-async function bb(e) {
+}, bb = (e) => Promise.all((e.keys ?? []).map(xb));
+async function xb(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -12408,7 +12413,7 @@ async function bb(e) {
 	};
 }
 // src/lib/account/pending.ts
-var xb = class {
+var Sb = class {
 	host;
 	device = null;
 	reserved = null;
@@ -12441,7 +12446,7 @@ var xb = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, Sb = "/v1/session/wipe", Cb = class {
+}, Cb = "/v1/session/wipe", wb = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -12466,20 +12471,20 @@ var xb = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", Sb, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", Cb, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", Sb, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", Cb, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, wb = 1e4, Tb = 2e3, Eb = 6e5, Db = 1500, Ob = /^\/api\/v1\/(?!messaging\/(?!phone))/, kb = class {
+}, Tb = 1e4, Eb = 2e3, Db = 6e5, Ob = 1500, kb = /^\/api\/v1\/(?!messaging\/(?!phone))/, Ab = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = rb;
+	state = ib;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -12492,10 +12497,10 @@ var xb = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new ab();
+	enrollment = new ob();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new Cb({
+		this.with = e, this.wipe = new wb({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -12507,7 +12512,7 @@ var xb = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new xb({
+		}, this.pendingSignIn = new Sb({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -12614,7 +12619,7 @@ var xb = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await Ab(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await jb(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -12625,15 +12630,15 @@ var xb = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await Ab(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => My(S(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await jb(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Ny(S(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !Ob.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !kb.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
 			dpop: await ps(a, {
@@ -12646,13 +12651,13 @@ var xb = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + Eb ? null : vs(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + Db ? null : vs(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return Cy(await this.describeIssuerSource(e));
+		return wy(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return Ny(await this.describeIssuerSource(e), t);
+		return Py(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -12665,7 +12670,7 @@ var xb = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < wb)) {
+		if (!(Date.now() - this.checked < Tb)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -12683,7 +12688,7 @@ var xb = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Tb)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Eb)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -12720,7 +12725,7 @@ var xb = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new i("no_keys");
-		let r = new mb(ky(n), this.with.origin, t, this.with.connect);
+		let r = new hb(Ay(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -12734,26 +12739,26 @@ var xb = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await Dy(this.with.fetch);
+		let e = await Oy(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await jy(t),
+				offered: await My(t),
 				isPinned: !0
 			}
 		}), new i("identity_changed");
 		let a = await this.with.vault.get("trust");
-		this.known || this.trust(a ?? t), n === "matches" && a && Ay(a, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !a && this.show({ unverifiedService: await jy(this.known) });
+		this.known || this.trust(a ?? t), n === "matches" && a && jy(a, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !a && this.show({ unverifiedService: await My(this.known) });
 		let o = this.known;
-		return Ay(o, t) || await this.doubt(await jy(o), t), this.show({ service: "there" }), o;
+		return jy(o, t) || await this.doubt(await My(o), t), this.show({ service: "there" }), o;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await jy(t)
+			offered: await My(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -12764,7 +12769,7 @@ var xb = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed || this.state.unverifiedService) throw new i("identity_changed");
-		return this.identity ??= new vy(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new yy(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -12780,7 +12785,7 @@ var xb = class {
 		}
 	}
 	async refreshIfReachable() {
-		let e = Db - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = Ob - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
 			await Promise.race([this.fresh().catch(() => void 0), new Promise((n) => {
@@ -12799,7 +12804,7 @@ var xb = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(a(t).code) && (await this.end(t instanceof _y ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw ["unauthorized", "sign_in_failed"].includes(a(t).code) && (await this.end(t instanceof vy ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		}));
 	}
@@ -12815,18 +12820,18 @@ var xb = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (gy(e.user.id)) return jb(await this.request("POST", "/v1/session/key", {
+		if (_y(e.user.id)) return Mb(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return jb(await this.request("POST", a, {
+		return Mb(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(jb(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(Mb(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -12853,18 +12858,18 @@ var xb = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - ob(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - sb(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), wb), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), Tb), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await Sy(e) : ""
+			fingerprint: e ? await Cy(e) : ""
 		};
 	}
 	show(e) {
@@ -12873,8 +12878,8 @@ var xb = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, Ab = (e) => Promise.all(e.map(async (e) => x(await te(e))));
-function jb(e, t, n) {
+}, jb = (e) => Promise.all(e.map(async (e) => x(await te(e))));
+function Mb(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -12883,17 +12888,17 @@ function jb(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function Mb(e, t, n = {}) {
+async function Nb(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function Nb(e) {
+function Pb(e) {
 	return new TextDecoder().decode(S(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var Pb = class {
+var Fb = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -12901,8 +12906,8 @@ var Pb = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !Nb(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await Mb(await this.host.keys(), "get-sign-in");
+		if (!e || !Pb(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await Nb(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
@@ -12920,7 +12925,7 @@ var Pb = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => Mb(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => Nb(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -12934,7 +12939,7 @@ var Pb = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await Mb(r, "get-sign-in")).waiting === 0) continue;
+				if ((await Nb(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -12946,7 +12951,7 @@ var Pb = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, Fb = class {
+}, Ib = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -12990,7 +12995,7 @@ var Pb = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, Ib = "/api/v1/messaging", Lb = 65536, Rb = 1e4, zb = 1e3, Bb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Vb = (e) => e.slice(e.lastIndexOf("@") + 1), Hb = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Ub = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), Wb = 3e3, Gb = 5e3, Kb = (e, t) => `${e}/${t}`, qb = class {
+}, Lb = "/api/v1/messaging", Rb = 65536, zb = 1e4, Bb = 1e3, Vb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Hb = (e) => e.slice(e.lastIndexOf("@") + 1), Ub = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Wb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), Gb = 3e3, Kb = 5e3, qb = (e, t) => `${e}/${t}`, Jb = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -13009,17 +13014,17 @@ var Pb = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: Kb(e, t),
+			key: qb(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < Wb || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < Gb || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(Kb(e, t))?.keys() ?? []];
+		return [...this.typists.get(qb(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -13064,13 +13069,13 @@ var Pb = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = Kb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Gb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = qb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Kb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, Jb = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, Yb = new Map(Object.entries({
+}, Yb = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, Xb = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -13092,23 +13097,23 @@ var Pb = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function Xb(e) {
-	return [...e.normalize("NFKD").replace(Jb, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => Yb.get(e) ?? e).join("").toLowerCase();
-}
 function Zb(e) {
-	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !Xb(e);
+	return [...e.normalize("NFKD").replace(Yb, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => Xb.get(e) ?? e).join("").toLowerCase();
 }
-var Qb = class {
+function Qb(e) {
+	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !Zb(e);
+}
+var $b = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = Xb(t);
+		let n = Zb(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(Xb(e))?.size ?? 0) > 1 || Zb(e);
+		return (this.bearers.get(Zb(e))?.size ?? 0) > 1 || Qb(e);
 	}
-}, $b = 3e4, ex = 4e3, tx = 6, nx = /* @__PURE__ */ new Set([
+}, ex = 3e4, tx = 4e3, nx = 6, rx = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -13117,19 +13122,19 @@ var Qb = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => a(e).code === t, rx = (e) => nx.has(a(e).code);
-function ix(e) {
-	return Math.min(200 * 2 ** e, ex) * (.5 + Math.random() / 2);
+]), Z = (e, t) => a(e).code === t, ix = (e) => rx.has(a(e).code);
+function ax(e) {
+	return Math.min(200 * 2 ** e, tx) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!rx(e) || t + 1 === tx) throw e;
-		await new Promise((e) => setTimeout(e, ix(t)));
+		if (!ix(e) || t + 1 === nx) throw e;
+		await new Promise((e) => setTimeout(e, ax(t)));
 	}
 }
-var ax = class {
+var ox = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -13150,8 +13155,8 @@ var ax = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Ib + t, {
-			signal: AbortSignal.timeout($b),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Lb + t, {
+			signal: AbortSignal.timeout(ex),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -13173,7 +13178,7 @@ var ax = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Ib + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, Lb + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -13183,22 +13188,22 @@ var ax = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, ox = "@xmpp.invalid", sx = 256, cx = (e) => e.endsWith(ox);
-function lx(e) {
+}, sx = "@xmpp.invalid", cx = 256, lx = (e) => e.endsWith(sx);
+function ux(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${ox}`;
-	return n.length > sx ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${sx}`;
+	return n.length > cx ? "" : n;
 }
-function ux(e) {
+function dx(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return cx(e) && lx(t) === e ? t : "";
+		return lx(e) && ux(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function dx(e) {
+function fx(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -13206,17 +13211,17 @@ function dx(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var fx = 200, px = 320, mx = 16, hx = 5e3, gx = class {
+var px = 200, mx = 320, hx = 16, gx = 5e3, _x = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new Qb();
+	namesakes = new $b();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${Vb(e.backend.account)}`;
+		this.services = e, this.suffix = `@${Hb(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -13225,13 +13230,13 @@ var fx = 200, px = 320, mx = 16, hx = 5e3, gx = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= px && !cx(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(ux).map((e) => ({
+		let t = e.filter((e) => e.length <= mx && !lx(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(dx).map((e) => ({
 			account: e,
-			name: ux(e),
+			name: dx(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += fx) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + fx)))));
+		for (let e = 0; e < t.length; e += px) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + px)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -13253,8 +13258,8 @@ var fx = 200, px = 320, mx = 16, hx = 5e3, gx = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += fx) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + fx)));
+		for (let e = 0; e < t.length; e += px) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + px)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -13262,13 +13267,13 @@ var fx = 200, px = 320, mx = 16, hx = 5e3, gx = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Vb)])].slice(0, mx), n = (e) => t.indexOf(Vb(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Hb)])].slice(0, hx), n = (e) => t.indexOf(Hb(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, hx));
+			}, gx));
 		}
 	}
 	remember(e) {
@@ -13285,9 +13290,9 @@ var fx = 200, px = 320, mx = 16, hx = 5e3, gx = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, _x = 65535, vx = 4294967295, yx = 20, bx = 45, xx = 8, Sx = 2056, Cx;
-function wx(e, t) {
-	let n = Cx ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, vx = 65535, yx = 4294967295, bx = 20, xx = 45, Sx = 8, Cx = 2056, wx;
+function Tx(e, t) {
+	let n = wx ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -13295,7 +13300,7 @@ function wx(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function Tx(e) {
+function Ex(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -13305,7 +13310,7 @@ function Tx(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* Ex(e) {
+async function* Dx(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -13313,41 +13318,41 @@ async function* Ex(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* Dx(e, t) {
-	let n = $(2, Sx, xx, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* Ox(e, t) {
+	let n = $(2, Cx, Sx, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = g(t.name), o = _($(4, 67324752), $(2, yx), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = g(t.name), o = _($(4, 67324752), $(2, bx), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = wx(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = Tx(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of Ex(Tx(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= vx) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of Dx(Ex(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= yx) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= vx ? _($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? bx : yx;
-		r.push(_($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, vx)), e, f)), a += o.length + l + d.length;
+		let f = a >= yx ? _($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? xx : bx;
+		r.push(_($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, yx)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield Ox(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield kx(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function Ox(e, t, n) {
-	let r = Math.min(e, _x), i = _($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, vx), Math.min(n, vx)), $(2, 0));
-	return e < _x && t < vx && n < vx ? i : _($(4, 101075792), $(8, 44), $(2, bx, bx), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function kx(e, t, n) {
+	let r = Math.min(e, vx), i = _($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, yx), Math.min(n, yx)), $(2, 0));
+	return e < vx && t < yx && n < yx ? i : _($(4, 101075792), $(8, 44), $(2, xx, xx), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var kx = 1, Ax = "the content cannot be decrypted";
-function jx(e) {
+var Ax = 1, jx = "the content cannot be decrypted";
+function Mx(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var Mx = (e) => e.length > 0 ? e : void 0;
-async function* Nx(e, t = []) {
+var Nx = (e) => e.length > 0 ? e : void 0;
+async function* Px(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var Px = class {
+var Fx = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -13357,7 +13362,7 @@ var Px = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return Tx(Dx(this.listEntries(e, t), this.started));
+		return Ex(Ox(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -13385,7 +13390,7 @@ var Px = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: Nx(a, n)
+					content: Px(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -13395,7 +13400,7 @@ var Px = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: kx,
+			format: Ax,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -13403,7 +13408,7 @@ var Px = class {
 		};
 		yield {
 			name: "export.json",
-			content: Nx({ value: g(`${JSON.stringify(s, null, 2)}\n`) })
+			content: Px({ value: g(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -13414,7 +13419,7 @@ var Px = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? Ax : void 0
+				error: o ? jx : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -13431,10 +13436,10 @@ var Px = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* Ex(e.files.open(t));
+			yield* Dx(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (rx(e) || t === "unauthorized") throw e;
+			if (ix(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -13444,7 +13449,7 @@ var Px = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${jx(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Mx(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -13464,14 +13469,14 @@ var Px = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: Mx(f),
+			accounts: Nx(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: Mx(h),
-			error: t.unreadable ? Ax : void 0
+			files: Nx(h),
+			error: t.unreadable ? jx : void 0
 		};
 	}
-}, Fx = class {
+}, Ix = class {
 	space;
 	transport;
 	report;
@@ -13532,7 +13537,7 @@ var Px = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function Ix({ kms: e }, t, n) {
+async function Lx({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -13541,8 +13546,8 @@ async function Ix({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/attachment.ts
-var Lx = 2 ** 31, Rx = 4 << 20, zx = 12, Bx = 255, Vx = (e) => Math.max(1, Math.ceil(e / Rx));
-function Hx(e) {
+var Rx = 2 ** 31, zx = 4 << 20, Bx = 12, Vx = 255, Hx = (e) => Math.max(1, Math.ceil(e / zx));
+function Ux(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: ee(t),
@@ -13550,68 +13555,68 @@ function Hx(e) {
 		size: e
 	};
 }
-function Ux(e = []) {
+function Wx(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function Wx(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Bx ? [
+function Gx(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Vx ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Gx = (e) => typeof e == "object" && e ? e : {}, Kx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function qx(e) {
-	let { id: t, key: n, size: r } = Gx(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Kx(r, 0, Lx) ? {
+var Kx = (e) => typeof e == "object" && e ? e : {}, qx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function Jx(e) {
+	let { id: t, key: n, size: r } = Kx(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && qx(r, 0, Rx) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Jx(e) {
-	let [t, { width: n, height: r }] = [qx(e), Gx(e)];
-	return t && t.size <= 524288 && Kx(n, 1, 1024) && Kx(r, 1, 1024) ? {
+function Yx(e) {
+	let [t, { width: n, height: r }] = [Jx(e), Kx(e)];
+	return t && t.size <= 524288 && qx(n, 1, 1024) && qx(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function Yx(e) {
+function Xx(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Gx(e), [i, a] = [qx(e), Jx(r)];
+		let { name: t, type: n, preview: r } = Kx(e), [i, a] = [Jx(e), Yx(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: Wx(t),
+			name: Gx(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function Xx({ id: e, size: t }, n) {
+function Zx({ id: e, size: t }, n) {
 	return _(...["sotto messaging 1 file", e].map(g).flatMap((e) => [v(e.length, 4), e]), v(t, 8), v(n, 8));
 }
-var Zx = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
-async function Qx(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(zx));
+var Qx = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
+async function $x(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Bx));
 	return _(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Xx(e, t)
-	}, await Zx(e, "encrypt"), n)));
+		additionalData: Zx(e, t)
+	}, await Qx(e, "encrypt"), n)));
 }
-async function $x(e, t, n) {
+async function eS(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, zx),
-		additionalData: Xx(e, t)
-	}, a = await crypto.subtle.decrypt(r, await Zx(e, "decrypt"), n.subarray(zx)).catch(() => null);
+		iv: n.subarray(0, Bx),
+		additionalData: Zx(e, t)
+	}, a = await crypto.subtle.decrypt(r, await Qx(e, "decrypt"), n.subarray(Bx)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/lib/messaging/callcontent.ts
-function eS(e) {
+function tS(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -13619,17 +13624,17 @@ function eS(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : Bb(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : Vb(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var tS = "sotto messaging 1", nS = 128, rS = 12, iS = 16, aS = 64;
-function oS({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var nS = "sotto messaging 1", rS = 128, iS = 12, aS = 16, oS = 64;
+function sS({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return _(...[
-		tS,
+		nS,
 		e,
 		t,
 		n,
@@ -13637,19 +13642,19 @@ function oS({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(g).flatMap((e) => [v(e.length, 4), e]), v(a, 8), v(o, 8));
 }
-function sS(e) {
+function cS(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: g(`${tS} content`)
+		info: g(`${nS} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function cS(e) {
+async function lS(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -13661,22 +13666,22 @@ async function cS(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function lS(e) {
-	let t = g(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / nS) * nS).fill(32);
+function uS(e) {
+	let t = g(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / rS) * rS).fill(32);
 	return n.set(t), n;
 }
-function uS(e) {
-	return rS + lS(e).length + iS;
+function dS(e) {
+	return iS + uS(e).length + aS;
 }
-async function dS(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(rS)), i = await crypto.subtle.encrypt({
+async function fS(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(iS)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: oS(t)
-	}, e, lS(n));
+		additionalData: sS(t)
+	}, e, uS(n));
 	return btoa(Array.from(_(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function fS(e) {
+function pS(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -13685,54 +13690,54 @@ function fS(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > aS) return null;
+		if ("[{".includes(e) && ++r > oS) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function pS(e, t, n) {
+async function mS(e, t, n) {
 	try {
 		let r = S(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, rS),
-			additionalData: oS(t)
+			iv: r.subarray(0, iS),
+			additionalData: sS(t)
 		};
-		return fS(await crypto.subtle.decrypt(i, e, r.subarray(rS)));
+		return pS(await crypto.subtle.decrypt(i, e, r.subarray(iS)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var mS = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function hS(e) {
+var hS = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function gS(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return mS(t) && mS(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return hS(t) && hS(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function gS({ sender: e, thread: t, sequence: n }, r, i) {
+function _S({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function _S(e, t) {
+function vS(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== gS(r, t, a) ? e : {
+	return !a || i !== _S(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var vS = 80, yS = 320, bS = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function xS({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return bS(i) ? e === i && t === "message" && !n && !r : !bS(e);
+var yS = 80, bS = 320, xS = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function SS({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return xS(i) ? e === i && t === "message" && !n && !r : !xS(e);
 }
-function SS(e, { userId: t, clientId: n = "" }) {
-	if (!e || !bS(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? yS : vS).join("") } : {};
+function CS(e, { userId: t, clientId: n = "" }) {
+	if (!e || !xS(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? bS : yS).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -13744,14 +13749,14 @@ function SS(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var CS = 32, wS = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function TS(e) {
+var wS = 32, TS = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function ES(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = eS(e.call), a = Yx(e.files), o = hS(e.quote), s = dx(e.undelivered);
+	let i = tS(e.call), a = Xx(e.files), o = gS(e.quote), s = fx(e.undelivered);
 	return {
 		text: t,
-		mentions: wS(n),
+		mentions: TS(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -13760,18 +13765,18 @@ function TS(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function ES(e) {
-	if (uS(e) > 65536) throw new i("too_large", `a message has at most ${Lb} bytes of ciphertext`);
+function DS(e) {
+	if (dS(e) > 65536) throw new i("too_large", `a message has at most ${Rb} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function DS(e) {
+function OS(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function OS(e, t, n) {
+async function kS(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -13781,14 +13786,14 @@ async function OS(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: wS((await e.open({
-			...DS(n),
+		emoji: TS((await e.open({
+			...OS(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= CS && p.set(n, [...p.get(n) ?? [], e]);
-	let m = TS(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= wS && p.set(n, [...p.get(n) ?? [], e]);
+	let m = ES(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -13805,21 +13810,21 @@ async function OS(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && bS(s) && { webhook: d.webhook }
+		...d && xS(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function kS(e) {
+function AS(e) {
 	let { code: t, message: n } = a(e);
 	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
 }
 // src/lib/messaging/outbox.ts
-var AS = /* @__PURE__ */ new Set([
+var jS = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), jS = (e) => rx(e) || AS.has(a(e).code), MS = class {
+]), MS = (e) => ix(e) || jS.has(a(e).code), NS = class {
 	store;
 	submit;
 	changed;
@@ -13875,8 +13880,8 @@ var AS = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (jS(e)) throw e;
-				return this.store.setError(t, a(e).code, kS(e));
+				if (MS(e)) throw e;
+				return this.store.setError(t, a(e).code, AS(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -13891,9 +13896,9 @@ var AS = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, ix(t.failures++));
+		}, ax(t.failures++));
 	}
-}, NS = class {
+}, PS = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -13922,17 +13927,17 @@ var AS = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, PS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), FS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, IS = 96, LS = 4, RS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", zS = RegExp(`(\\p{Script=Han})(${RS}?)`, "gu"), BS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), VS = RegExp(`(?<=..)(?:${BS.join("|")})$`, "u");
-function HS(e) {
-	if (FS.test(e)) return "";
+}, FS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), IS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, LS = 96, RS = 4, zS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", BS = RegExp(`(\\p{Script=Han})(${zS}?)`, "gu"), VS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), HS = RegExp(`(?<=..)(?:${VS.join("|")})$`, "u");
+function US(e) {
+	if (IS.test(e)) return "";
 	let t = /\p{Script=Latin}/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - IS)), PS.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - LS)), FS.get(t) ?? t.replace("ß", "ss");
 }
-var US = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, HS);
-function WS(e) {
+var WS = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, US);
+function GS(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : US(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : WS(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -13940,12 +13945,12 @@ function WS(e) {
 		offsets: [...r, e.length]
 	};
 }
-function GS(e) {
-	let t = e.replace(VS, "");
-	return t.length >= LS && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(zS)?.length ?? 0) < 2 ? t : t.replace(zS, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${RS}?` : n);
+function KS(e) {
+	let t = e.replace(HS, "");
+	return t.length >= RS && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(BS)?.length ?? 0) < 2 ? t : t.replace(BS, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${zS}?` : n);
 }
 // src/lib/messaging/localquery.ts
-var KS = 3, qS = 7, JS = 4, YS = 7, XS = `${[
+var qS = 3, JS = 7, YS = 4, XS = 7, ZS = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -13954,30 +13959,30 @@ var KS = 3, qS = 7, JS = 4, YS = 7, XS = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, ZS = `(?:(?![${XS}])[\\p{L}\\p{Nd}]\\p{M}*)`, QS = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", $S = new RegExp([
-	`([${XS}][${XS}\\p{Variation_Selector}\\u200b]*)`,
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, QS = `(?:(?![${ZS}])[\\p{L}\\p{Nd}]\\p{M}*)`, $S = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", eC = new RegExp([
+	`([${ZS}][${ZS}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${ZS}+(?:['\\u2019]${ZS}+)*`,
+	`${QS}+(?:['\\u2019]${QS}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${QS}(?:\\u200d${QS})*`
-].join("|"), "gu"), eC = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, tC = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, nC = (e) => [e.replace(tC, "$1"), ...Array.from(e.matchAll(tC), (e) => e[2])].join("\n"), rC = RegExp(`(?<=[${XS}])(?:[*\`]|~~)+(?=[${XS}])`, "gu"), iC = (e) => nC(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(rC, ""), aC = (e) => US(e.replaceAll(",", "")), oC = (e) => e.length >= qS && /^\d*[a-f][\da-f]*$/.test(e);
-function sC(e) {
-	return [...e.matchAll($S)].map(({ 0: e, 1: t, index: n }) => ({
+	`${$S}(?:\\u200d${$S})*`
+].join("|"), "gu"), tC = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, nC = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, rC = (e) => [e.replace(nC, "$1"), ...Array.from(e.matchAll(nC), (e) => e[2])].join("\n"), iC = RegExp(`(?<=[${ZS}])(?:[*\`]|~~)+(?=[${ZS}])`, "gu"), aC = (e) => rC(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(iC, ""), oC = (e) => WS(e.replaceAll(",", "")), sC = (e) => e.length >= JS && /^\d*[a-f][\da-f]*$/.test(e);
+function cC(e) {
+	return [...e.matchAll(eC)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function cC(e, t) {
+function lC(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > JS) return [];
-		let c = s.map((e) => aC(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < YS;
+		if (n = a + 1, i || s.length > YS) return [];
+		let c = s.map((e) => oC(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < XS;
 		return l === c || u ? [] : [{
 			written: l,
 			start: s[0].start,
@@ -13986,46 +13991,46 @@ function cC(e, t) {
 		}];
 	});
 }
-function lC({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : BS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function uC({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : VS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function uC(e) {
-	return iC(e).split(/["“”„]/).flatMap((e, t) => {
-		let n = [], r = sC(e);
+function dC(e) {
+	return aC(e).split(/["“”„]/).flatMap((e, t) => {
+		let n = [], r = cC(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*"
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : lC(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : uC(a, s) || n.push([o]);
 		}
-		let i = cC(e, r);
+		let i = lC(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function dC({ written: e, exact: t, prefix: n }) {
-	let r = aC(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? qS : KS), a = (e) => e.startsWith(r) && (n || i && (oC(e) || !/^\d\d/.test(e.slice(r.length - 1))));
+function fC({ written: e, exact: t, prefix: n }) {
+	let r = oC(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? JS : qS), a = (e) => e.startsWith(r) && (n || i && (sC(e) || !/^\d\d/.test(e.slice(r.length - 1))));
 	return (e) => {
-		let n = aC(e.written);
+		let n = oC(e.written);
 		if (e.isRun || !n.includes(r)) return [];
-		let i = oC(n) ? [n] : e.written.split(eC).map(aC);
+		let i = sC(n) ? [n] : e.written.split(tC).map(oC);
 		return n === r || !t && i.includes(r) || i.some((e, t) => a(i.slice(t).join(""))) ? [[e.start, e.end]] : [];
 	};
 }
-function fC({ written: e, exact: t, prefix: n }, r, i) {
-	let a = WS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : GS(a)) + (i && !n ? "$" : ""), "gu");
+function pC({ written: e, exact: t, prefix: n }, r, i) {
+	let a = GS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : KS(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = WS(e.written);
+		let { folded: t, offsets: n } = GS(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function pC(e) {
-	let t = e.map((t, n) => t.isRun ? fC(t, n > 0, n < e.length - 1) : dC(t));
+function mC(e) {
+	let t = e.map((t, n) => t.isRun ? pC(t, n > 0, n < e.length - 1) : fC(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -14036,41 +14041,41 @@ function pC(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function mC({ terms: e, joined: t }, n, r) {
+function hC({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? aC(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(aC(e)));
+	let a = t ?? oC(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(oC(e)));
 }
-function hC(e) {
-	let t = uC(e).map((e) => ({
+function gC(e) {
+	let t = dC(e).map((e) => ({
 		...e,
-		findMatches: pC(e.terms)
+		findMatches: mC(e.terms)
 	}));
 	return (e) => {
-		let n = iC(e), r = sC(n), i = cC(n, r), a = t.map((e) => e.findMatches(n, r).concat(mC(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
+		let n = aC(e), r = cC(n), i = lC(n, r), a = t.map((e) => e.findMatches(n, r).concat(hC(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
 		return a.length > 0 && a.every((e) => e.length > 0) ? [...new Set(a.flat())] : null;
 	};
 }
 // src/lib/messaging/search.ts
-var gC = 1024, _C = 50;
-async function vC(e, t, n) {
+var _C = 1024, vC = 50;
+async function yC(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > gC) throw new i("too_large", `a query has at most ${gC} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > _C) throw new i("bad_request", `limit must be 1 to ${_C}`);
+	if (new TextEncoder().encode(r).length > _C) throw new i("too_large", `a query has at most ${_C} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > vC) throw new i("bad_request", `limit must be 1 to ${vC}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return bC(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return xC(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await yC(e, t, {
+		if ((await e.list()).includes("search")) return await bC(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return bC(t, n, a);
+	return xC(t, n, a);
 }
-async function yC(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
+async function bC(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
 	let c = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -14094,8 +14099,8 @@ async function yC(e, t, { text: n, space: r, sender: i, before: a, limit: o, ali
 		...c.indexing && { indexing: !0 }
 	};
 }
-function bC(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = hC(t.text), a = [];
+function xC(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = gC(t.text), a = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: o, sender: s, created: c, webhook: l } = e;
 		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
@@ -14122,10 +14127,10 @@ function bC(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var xC = 429e5, SC = {
+var SC = 429e5, CC = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, CC = class {
+}, wC = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -14140,7 +14145,7 @@ var xC = 429e5, SC = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = SC[e], c = this.channels.get(s) ?? this.createChannel(s);
+		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = CC[e], c = this.channels.get(s) ?? this.createChannel(s);
 		this.channels.set(s, c);
 		let l = () => {
 			this.channels.get(s) === c && this.channels.delete(s);
@@ -14149,7 +14154,7 @@ var xC = 429e5, SC = {
 		});
 		try {
 			let s = Date.now() - f;
-			if (s < 0 || s > xC) throw new i("stale_channel");
+			if (s < 0 || s > SC) throw new i("stale_channel");
 			let c = ms(), l = {
 				scope: this.scope,
 				resource: u,
@@ -14192,7 +14197,7 @@ var xC = 429e5, SC = {
 			createdAt: Date.now()
 		};
 	}
-}, wC = "/events", TC = 2e4, EC = 3e4, DC = class {
+}, TC = "/events", EC = 2e4, DC = 3e4, OC = class {
 	url;
 	transport;
 	listener;
@@ -14203,7 +14208,7 @@ var xC = 429e5, SC = {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Ib + wC, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Lb + TC, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -14211,7 +14216,7 @@ var xC = 429e5, SC = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(TC, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(EC, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -14228,12 +14233,12 @@ var xC = 429e5, SC = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(ix(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(ax(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(TC, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", wC, e).catch(() => null);
+		this.schedule(EC, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", TC, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -14244,19 +14249,19 @@ var xC = 429e5, SC = {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(ix(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(ax(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(EC, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(DC, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, OC = 2e3;
-function kC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, kC = 2e3;
+function AC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -14266,14 +14271,14 @@ function kC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function AC(e, t) {
+function jC(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function jC(e, t) {
+function MC(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -14282,7 +14287,7 @@ function jC(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var MC = class {
+var NC = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -14295,13 +14300,13 @@ var MC = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), OC);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), kC);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => jC(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => MC(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -14310,32 +14315,32 @@ var MC = class {
 		for (let e of n?.messages ?? []) this.unverified.set(e.sequence, e);
 		return n;
 	}
-}, NC = 6e5;
-async function PC({ signal: e, waiting: t }, n) {
+}, PC = 6e5;
+async function FC({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(NC)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(PC)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!rx(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, ix(r)));
+		if (!ix(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, ax(r)));
 	}
 	throw new i("cancelled");
 }
-var FC = class {
+var IC = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await PC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await FC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * Rx)), s >= Vx(e.size)) return;
-			let o = await t.slice(s * Rx, (s + 1) * Rx).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * zx)), s >= Hx(e.size)) return;
+			let o = await t.slice(s * zx, (s + 1) * zx).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await Qx(e, s, o);
-			await PC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await $x(e, s, o);
+			await FC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -14343,27 +14348,27 @@ var FC = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await PC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await FC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return $x(e, t, new Uint8Array(r));
+		return eS(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, IC = "image/jpeg", LC = 640, RC = .8, zC = 50 << 20;
-async function BC(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > zC) return null;
+}, LC = "image/jpeg", RC = 640, zC = .8, BC = 50 << 20;
+async function VC(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > BC) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, LC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, RC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: IC,
-				quality: RC
+				type: LC,
+				quality: zC
 			})
 		};
 	} catch {
@@ -14372,7 +14377,7 @@ async function BC(e) {
 		t?.close();
 	}
 }
-function VC(e) {
+function HC(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -14391,7 +14396,7 @@ function VC(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var HC = 3, UC = 20, WC = class extends EventTarget {
+var UC = 3, WC = 20, GC = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -14404,25 +14409,25 @@ var HC = 3, UC = 20, WC = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await sS(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, HC);) {
+		let n = await cS(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, UC);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await pS(n, {
+			let o = await mS(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = VC(s);
+			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = HC(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: IC })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: LC })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > UC && this.cache.delete(a), r;
+		return a && this.cache.size > WC && this.cache.delete(a), r;
 	}
-}, GC = class {
+}, KC = class {
 	name;
 	size;
 	host;
@@ -14437,7 +14442,7 @@ var HC = 3, UC = 20, WC = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Wx(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = Gx(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -14477,10 +14482,10 @@ var HC = 3, UC = 20, WC = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Lx) throw new i("file_too_large", `a file has at most ${Lx} bytes`);
-		let r = await this.storeFile(e), a = await BC(this.source);
+		if (this.size > Rx) throw new i("file_too_large", `a file has at most ${Rx} bytes`);
+		let r = await this.storeFile(e), a = await VC(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Hx(a.image.size),
+			...Ux(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -14498,19 +14503,19 @@ var HC = 3, UC = 20, WC = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Hx(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = Ux(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, KC = "sotto.upload ", qC = 1728e5, JC = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, qC = "sotto.upload ", JC = 1728e5, YC = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function YC() {
+function XC() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(KC) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(qC) && localStorage.removeItem(e);
 	} catch {}
 }
-var XC = class {
+var ZC = class {
 	backend;
 	writer;
 	resource;
@@ -14521,15 +14526,15 @@ var XC = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(KC))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(qC))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < qC)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < JC)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === JC(e) ? qx(i) : null;
+					}, a.sealed), o = i?.source === YC(e) ? Jx(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -14543,9 +14548,9 @@ var XC = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: JC(t)
+					source: YC(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(KC + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(qC + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -14556,29 +14561,29 @@ var XC = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(KC + e);
+			localStorage.removeItem(qC + e);
 		} catch {}
 	}
-}, ZC = 50, QC = 3e5, $C = class {
+}, QC = 50, $C = 3e5, ew = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new WC(t, r.id), this.host = {
+		this.documents = new GC(t, r.id), this.host = {
 			changed: n,
-			chunks: new FC(t, r.id),
-			log: new XC(e, i, Hb(r)),
+			chunks: new IC(t, r.id),
+			log: new ZC(e, i, Ub(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new GC(this.host, e);
+		return new KC(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Vx(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Hx(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -14586,9 +14591,9 @@ var XC = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(QC) }), r = VC(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout($C) }), r = HC(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: IC });
+		let a = new Blob([n], { type: LC });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -14602,9 +14607,9 @@ var XC = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > ZC && this.previews.delete(n);
+		n && this.previews.size > QC && this.previews.delete(n);
 	}
-}, ew = 64, tw = 1e6, nw = 6e4, rw = 16, iw = ({ kind: e }) => e === "joined" || e === "left", aw = class e {
+}, tw = 64, nw = 1e6, rw = 6e4, iw = 16, aw = ({ kind: e }) => e === "joined" || e === "left", ow = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -14631,7 +14636,7 @@ var XC = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === ew && t < tw;
+				e = n.length === tw && t < nw;
 			}
 		}
 	}
@@ -14656,11 +14661,11 @@ var XC = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(iw);
+		let n = e.filter(aw);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!iw(e)) return e;
+			if (!aw(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -14671,8 +14676,8 @@ var XC = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += rw) {
-			let r = e.slice(n, n + rw), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += iw) {
+			let r = e.slice(n, n + iw), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -14688,16 +14693,16 @@ var XC = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= nw);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= rw);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, ow = {
+}, sw = {
 	added: [],
 	removed: []
-}, sw = 2592e6, cw = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < sw;
-async function lw(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = cw(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return ow;
+}, cw = 2592e6, lw = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < cw;
+async function uw(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = lw(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return sw;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -14708,10 +14713,10 @@ async function lw(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 	};
 }
 // src/lib/messaging/access.ts
-function uw({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function dw({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var dw = class {
+var fw = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -14732,7 +14737,7 @@ var dw = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: uw(r, e)
+				authorizations: dw(r, e)
 			};
 		}));
 	}
@@ -14752,11 +14757,11 @@ var dw = class {
 		}
 		return n;
 	}
-}, fw = 1e4;
-function pw({ authId: e }, t) {
+}, pw = 1e4;
+function mw({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var mw = class {
+var hw = class {
 	access;
 	services;
 	space;
@@ -14764,7 +14769,7 @@ var mw = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new dw(e, Hb(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new fw(e, Ub(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -14772,7 +14777,7 @@ var mw = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: Hb(this.space),
+				resource: Ub(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -14784,28 +14789,28 @@ var mw = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await Ix(this.services.backend, Hb(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await Lx(this.services.backend, Ub(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < fw) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < pw) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(Vb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === Vb(r.account);
+		if (t.peer && ![t.peer, r.account].map(Hb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === Hb(r.account);
 		!t.peer && u && (s ? l.memberCount ?? Infinity : l.authorizations.length) > o && (await this.repairMembers(), l = await c());
 		let { authorizations: d, currentKeyUri: f = "" } = l;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes(pw(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
-		if (l.services?.includes("xmpp") && !cx(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && d.some((e) => ![t.peer, r.account].includes(mw(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (l.services?.includes("xmpp") && !lx(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: f,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, hw = 200, gw = class {
+}, gw = 200, _w = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -14825,23 +14830,23 @@ var mw = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += hw) {
+		for (let n = 0;; n += gw) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: hw
+				count: gw
 			}));
 			for (let n of r) {
-				let r = pw(n, this.space);
-				if (e || Vb(r) !== this.domain) t.push(r);
+				let r = mw(n, this.space);
+				if (e || Hb(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < hw) return t;
+			if (r.length < gw) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: pw(e, this.space),
+			account: mw(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -14849,11 +14854,11 @@ var mw = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, _w = 200, vw = class {
+}, vw = 200, yw = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = ow;
+	disputes = sw;
 	services;
 	space;
 	writer;
@@ -14865,7 +14870,7 @@ var mw = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new gw(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new aw(e.backend.kms, Hb(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new _w(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new ow(e.backend.kms, Ub(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -14887,14 +14892,14 @@ var mw = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = Vb(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => Vb(t) !== e) ?? !1;
+		let e = Hb(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => Hb(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: pw(e, this.space),
+			account: mw(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -14913,9 +14918,9 @@ var mw = class {
 	}
 	async selectUnlisted(e) {
 		let t = /* @__PURE__ */ new Set();
-		for (let n = 0; n < e.length; n += _w) {
-			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + _w) });
-			for (let e of r) t.add(pw(e, this.space));
+		for (let n = 0; n < e.length; n += vw) {
+			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + vw) });
+			for (let e of r) t.add(mw(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -14925,11 +14930,11 @@ var mw = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
 		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && cw(n)) && await this.list(), this.checkedRestore = a;
+		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && lw(n)) && await this.list(), this.checkedRestore = a;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => Vb(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => Hb(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -14955,13 +14960,13 @@ var mw = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== Vb(this.services.backend.account);
+		return this.space.domain !== Hb(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => Vb(e) === this.space.domain;
+		let t = (e) => Hb(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -14977,7 +14982,7 @@ var mw = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await Ix(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await Lx(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -14985,7 +14990,7 @@ var mw = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await lw(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await uw(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -14994,16 +14999,16 @@ var mw = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : ow;
+		}).catch(() => null) : sw;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, zb)
+			remove: f.slice(0, Bb)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, zb)
+			add: p.slice(0, Bb)
 		});
 	}
 	submitRepair(e) {
@@ -15011,19 +15016,19 @@ var mw = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += _w) await this.authorizeBatch(e, t.slice(n, n + _w));
+		for (let n = 0; n < t.length; n += vw) await this.authorizeBatch(e, t.slice(n, n + vw));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => pw(e, this.space))), o = t.length - a.size;
-		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${Rb} members`);
-		await Q(() => this.services.backend.kms.authorize(Hb(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => mw(e, this.space))), o = t.length - a.size;
+		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${zb} members`);
+		await Q(() => this.services.backend.kms.authorize(Ub(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!rx(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
+			if (!ix(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -15038,19 +15043,19 @@ var mw = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: _w }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !gy(e.account) && Vb(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: vw }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !_y(e.account) && Hb(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function yw(e, t) {
+function bw(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function bw({ unread: e, read: t, sequence: n, mentioned: r }) {
+function xw({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -15064,7 +15069,7 @@ function bw({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function xw(e, t, n) {
+function Sw(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -15072,8 +15077,8 @@ function xw(e, t, n) {
 		version: i.version
 	};
 }
-function Sw(e, t, n) {
-	let r = bw(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function Cw(e, t, n) {
+	let r = xw(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -15104,10 +15109,10 @@ function Sw(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var Cw = 300, ww = 3e4, Tw = 2e3, Ew = ({ sequence: e, updated: t }) => ({
+var ww = 300, Tw = 3e4, Ew = 2e3, Dw = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), Dw = class {
+}), Ow = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -15124,10 +15129,10 @@ var Cw = 300, ww = 3e4, Tw = 2e3, Ew = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = Ew(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = Dw(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= Sw(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= Cw(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -15146,7 +15151,7 @@ var Cw = 300, ww = 3e4, Tw = 2e3, Ew = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, yw(this.marks.get(e), {
+		this.marks.set(e, bw(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -15168,13 +15173,13 @@ var Cw = 300, ww = 3e4, Tw = 2e3, Ew = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < Tw), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < Ew), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), rx(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), ww));
-			}), await new Promise((e) => setTimeout(e, Cw)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), ix(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), Tw));
+			}), await new Promise((e) => setTimeout(e, ww)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, kind: r, sender: i, accounts: a, revision: o, created: s }) {
@@ -15183,7 +15188,7 @@ var Cw = 300, ww = 3e4, Tw = 2e3, Ew = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(s)
 		}), t <= (this.arrivals.get(e)?.version ?? this.state.version) || i === c)) return;
-		let l = r === "text" && Ub(a ?? [], c);
+		let l = r === "text" && Wb(a ?? [], c);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -15192,10 +15197,10 @@ var Cw = 300, ww = 3e4, Tw = 2e3, Ew = ({ sequence: e, updated: t }) => ({
 		}), l && o && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = Ew(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(bw(e)) !== JSON.stringify(bw(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = Dw(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(xw(e)) !== JSON.stringify(xw(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = Ew(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = Dw(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	enqueueWrite(e) {
 		let t = this.queue.then(() => this.synchronize(e));
@@ -15206,7 +15211,7 @@ var Cw = 300, ww = 3e4, Tw = 2e3, Ew = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : xw(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : Sw(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -15242,7 +15247,7 @@ var Cw = 300, ww = 3e4, Tw = 2e3, Ew = ({ sequence: e, updated: t }) => ({
 	}
 	adoptState(e) {
 		let t = this.computed && JSON.stringify([this.computed, this.isPerThread]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = Ew(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = Dw(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		this.computed = null, t && t === JSON.stringify([this.snapshot, this.isPerThread]) || this.services.changed();
 	}
@@ -15251,7 +15256,7 @@ var Cw = 300, ww = 3e4, Tw = 2e3, Ew = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function Ow(e, t) {
+function kw(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -15259,7 +15264,7 @@ function Ow(e, t) {
 	}
 	return n;
 }
-var kw = class {
+var Aw = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -15286,20 +15291,20 @@ var kw = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[Ow(this.known, e)];
+		let t = this.known[kw(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(Ow(this.known, e), Ow(this.known, t + 1));
+		return this.known.slice(kw(this.known, e), kw(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(Ow(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(kw(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, Ow(this.known, e + 1));
+		let t = this.known.splice(0, kw(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -15311,7 +15316,7 @@ var kw = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, Aw = class {
+}, jw = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -15335,10 +15340,10 @@ var kw = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Hb(t), this.path = `/spaces/${t.id}`, this.reads = new Dw(e, t), this.offline = new MC(t.id, e.backend.cache), this.writer = new mw(e, t, () => this.members.settleDepartures()), this.members = new vw(e, t, this.writer, () => this.state), this.files = new $C(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Ub(t), this.path = `/spaces/${t.id}`, this.reads = new Ow(e, t), this.offline = new NC(t.id, e.backend.cache), this.writer = new hw(e, t, () => this.members.settleDepartures()), this.members = new yw(e, t, this.writer, () => this.state), this.files = new ew(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Vb(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Hb(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -15361,14 +15366,14 @@ var kw = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new kw((t) => this.history({
+		let t = this.timelines.get(e) ?? new Aw((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => kC(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => AC(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -15379,14 +15384,14 @@ var kw = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => AC(t, e))).messages[0];
+		}), (t) => jC(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		ES(n);
+		DS(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -15408,7 +15413,7 @@ var kw = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(DS(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(OS(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -15464,7 +15469,7 @@ var kw = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Ux(n.files)
+			files: Wx(n.files)
 		}))());
 	}
 	async update(e) {
@@ -15539,14 +15544,14 @@ var kw = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => OS(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => kS(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: _S(e.content, this.id)
+			content: vS(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -15558,7 +15563,7 @@ var kw = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && Ub(i, t) && (this.state = {
+			}), r === "text" && Wb(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -15599,7 +15604,7 @@ var kw = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, jw = 6e4, Mw = class {
+}, Mw = 6e4, Nw = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -15640,12 +15645,12 @@ var kw = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(jw, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(Mw, ...e))), this.services.changed();
 	}
-}, Nw = (e) => e.map((e) => ({
+}, Pw = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), Pw = class e {
+})), Fw = class e {
 	account;
 	directory;
 	outbox;
@@ -15674,15 +15679,15 @@ var kw = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new ax(e),
+			transport: new ox(e),
 			changed: t
-		}, this.channel = new CC(this.services), this.statuses = new Mw(this.services), this.push = new NS(this.services.transport), this.directory = new gx(this.services), this.outbox = new MS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new DC(e.origin, this.services.transport, {
+		}, this.channel = new wC(this.services), this.statuses = new Nw(this.services), this.push = new PS(this.services.transport), this.directory = new _x(this.services), this.outbox = new NS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new OC(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new qb(this.socket, t);
+		}), this.activity = new Jb(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -15716,13 +15721,13 @@ var kw = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${Rb} members`);
-		let r = t.slice(0, zb - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
+		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${zb} members`);
+		let r = t.slice(0, Bb - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => Ix(this.services.backend, s, "group"));
+		n && r.length === 1 && await Q(() => Lx(this.services.backend, s, "group"));
 		let l = await Q(() => o.seal({
 			purpose: "title",
 			resource: s,
@@ -15733,7 +15738,7 @@ var kw = class {
 			kind: "group",
 			moderated: n,
 			title: l,
-			members: Nw(r)
+			members: Pw(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -15745,14 +15750,14 @@ var kw = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => Ix(this.services.backend, n, "direct")), this.register({
+		return await Q(() => Lx(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: Nw([e])
+			members: Pw([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		ES(n);
+		DS(n);
 		let r = ms();
 		return await this.outbox.add({
 			id: r,
@@ -15763,10 +15768,10 @@ var kw = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return vC(this.channel, this.spaces, e);
+		return yC(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new Px(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new Fx(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -15810,8 +15815,8 @@ var kw = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!Bb(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new Aw(this.services, e), r = new Fx(n, this.isListed ? {
+		if (!Vb(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new jw(this.services, e), r = new Ix(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -15852,7 +15857,7 @@ var kw = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), ix(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), ax(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -15875,7 +15880,7 @@ var kw = class {
 			}
 		}
 	}
-}, Fw = 4096, Iw = class {
+}, Iw = 4096, Lw = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -15886,7 +15891,7 @@ var kw = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await dS(n, e, t)
+			data: await fS(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -15894,7 +15899,7 @@ var kw = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && SS(await pS(r.key, n, t.data), r.origin);
+		return r && CS(await mS(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -15902,20 +15907,20 @@ var kw = class {
 		let o = await this.connect(), s = this.caches.get(o) ?? /* @__PURE__ */ new Map();
 		this.caches.set(o, s);
 		let c = s.get(r + t);
-		c || (s.size >= Fw && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		c || (s.size >= Iw && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await sS(r ? await cS(t) : t)
+			key: await cS(r ? await lS(t) : t)
 		})), s.set(r + t, c));
 		try {
 			let t = await c;
-			return t.resource === n && xS(e, t.origin) ? t : null;
+			return t.resource === n && SS(e, t.origin) ? t : null;
 		} catch (e) {
 			if (s.delete(r + t), ["forbidden", "bad_request"].includes(a(e).code)) return null;
 			throw e;
 		}
 	}
-}, Lw = class {
+}, Rw = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -15974,22 +15979,22 @@ var kw = class {
 			}), n;
 		});
 	}
-}, Rw = 3e3, zw = /* @__PURE__ */ new Map();
-async function Bw(e, t, n) {
+}, zw = 3e3, Bw = /* @__PURE__ */ new Map();
+async function Vw(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await le(r);
-	t && await Ww(o, a, t);
+	t && await Gw(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: rb,
+		state: ib,
 		device: "",
 		client: null
-	}, l = new kb({
+	}, l = new Ab({
 		origin: e,
 		vault: o,
 		deviceName: m(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => YC(),
+		eraseSiteData: async () => XC(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -16002,43 +16007,43 @@ async function Bw(e, t, n) {
 		session: c
 	};
 }
-async function Vw({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await Bw(o, i, a);
+async function Hw({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await Vw(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new Fb(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(Ry(e));
+		await (n ? new Ib(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(zy(e));
 	}
-	await Hw(s, r), u.device = u.state.device;
-	let d = await Gw(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), sb(() => void s.active()), d;
+	await Uw(s, r), u.device = u.state.device;
+	let d = await Kw(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), cb(() => void s.active()), d;
 }
-async function Hw(e, t) {
-	let n = new Pb(e.confirmationHost);
+async function Uw(e, t) {
+	let n = new Fb(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, Rw));
+			await new Promise((e) => setTimeout(e, zw));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function Uw({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = zw.get(n) ?? new Pb((await Bw(n)).agent.confirmationHost);
-	zw.set(n, r), await r.confirm(t);
+async function Ww({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = Bw.get(n) ?? new Fb((await Vw(n)).agent.confirmationHost);
+	Bw.set(n, r), await r.confirm(t);
 }
-async function Ww(e, t, n) {
-	let r = await e.get("trust") ?? await Ey(t);
+async function Gw(e, t, n) {
+	let r = await e.get("trust") ?? await Dy(t);
 	if (!r) throw new i("no_accounts");
-	await e.put("trust", await Ty(r, n));
+	await e.put("trust", await Ey(r, n));
 }
-async function Gw(e, t, n, r) {
-	return Pw.start({
+async function Kw(e, t, n, r) {
+	return Fw.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new Iw(() => t.keys()),
-		outbox: new Lw(n, r),
+		keyring: new Lw(() => t.keys()),
+		outbox: new Rw(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -16051,51 +16056,51 @@ async function Gw(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function Kw() {
+function qw() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function qw({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return Jw(e, r, async (e) => e.signInWithKey(t, await hs(n)));
+async function Jw({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return Yw(e, r, async (e) => e.signInWithKey(t, await hs(n)));
 }
-async function Jw(e, t, n) {
+async function Yw(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = pe();
-	t && await Ww(a, i, t);
-	let o = null, s = new kb({
+	t && await Gw(a, i, t);
+	let o = null, s = new Ab({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: Kw(),
+		alone: qw(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(Ry(e)), o = await Gw(r, s, a, Kw());
+		await s.start(), await n(s).catch(zy(e)), o = await Kw(r, s, a, qw());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function Yw({ server: e, assertion: t, identityFingerprint: n }) {
-	return Jw(e, n, async (e) => {
+function Xw({ server: e, assertion: t, identityFingerprint: n }) {
+	return Yw(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
 // src/lib/messaging/matches.ts
-var Xw = "[\\p{Script=Latin}\\p{Nd}]", Zw = RegExp(`^${Xw}`, "u"), Qw = RegExp(`${Xw}$`, "u"), $w = /[^][\p{M}\uff9e\uff9f]*/gu, eT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), tT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function nT(e, t) {
-	let n = t.map(eT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Zw.test(e) ? `(?<!${Xw})` : "") + tT(e) + (Qw.test(e) ? `(?!${Xw})` : ""));
+var Zw = "[\\p{Script=Latin}\\p{Nd}]", Qw = RegExp(`^${Zw}`, "u"), $w = RegExp(`${Zw}$`, "u"), eT = /[^][\p{M}\uff9e\uff9f]*/gu, tT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), nT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function rT(e, t) {
+	let n = t.map(tT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Qw.test(e) ? `(?<!${Zw})` : "") + nT(e) + ($w.test(e) ? `(?!${Zw})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll($w)) for (r += eT(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(eT)) for (r += tT(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -16109,4 +16114,4 @@ function nT(e, t) {
 	}
 	return a;
 }
-export { i as Failure, $y as Meeting, r as SottoRoom, Uw as confirmSignIn, qw as connectBot, Vw as connectMessaging, Yw as connectSignedUser, gy as isBot, Qy as join, nT as locateMatches, nb as resetLinks };
+export { i as Failure, eb as Meeting, r as SottoRoom, Ww as confirmSignIn, Jw as connectBot, Hw as connectMessaging, Xw as connectSignedUser, _y as isBot, $y as join, rT as locateMatches, rb as resetLinks };

@@ -110,8 +110,7 @@ export declare class Agent {
     /** Checks the session and the device policy when the page becomes visible. */
     check(): Promise<void>;
     /**
-     * Refreshes the tokens if the device policy that came with them is outdated. Refreshing at every
-     * load would risk the session, which ends if a closed page has lost the new refresh token.
+     * Refreshes the tokens if the device policy that came with them is outdated.
      */
     checkDevicePolicy(): Promise<void>;
     /** Enrolls the key of a session that may have begun before the device had its enrollment token. */

@@ -80,6 +80,7 @@ export interface State {
     lobbyDisconnected: boolean;
     lobby: Lobby;
     retryInSeconds: number;
+    awaitsDatabase?: boolean;
     me: string;
     role: Role;
     people: readonly Participant[];
@@ -207,6 +208,7 @@ export type Action = {
 } | {
     type: 'retryIn';
     seconds: number;
+    awaitsDatabase?: boolean;
 } | {
     type: 'link';
     link: Link;

@@ -1,2 +1,0 @@
-
-import"./playerdialog-BPAY5RT3.js";import{En as e,Jn as t,ur as n}from"./index-BykqagIV.js";import{n as r,t as i}from"./recordinglist-BoHd132G.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?t(e,{name:`recordings`,title:n(`recordings.title`),onClose:()=>a.dialog(``),children:t(i,{model:s})}):null}export{a as RecordingsDialog};
