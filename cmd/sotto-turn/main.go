@@ -3,6 +3,8 @@
 package main
 
 import (
+	"strings"
+
 	"github.com/alecthomas/kong"
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
@@ -10,17 +12,29 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/turnctl"
 	"github.com/sotto-edge/sotto/cmd/internal/turnonly"
 	"github.com/sotto-edge/sotto/internal/control/edition"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 func main() {
 	cli.Main(cli.Program{
-		Edition: edition.TURN, Grammar: new(commands), Bindings: []kong.Option{kong.Bind(cli.Preflight(turnonly.Preflight))},
+		Edition: edition.TURN, Grammar: new(commands), Bindings: []kong.Option{kong.Bind(cli.Preflight(turnonly.Preflight)), kong.PostBuild(renameDefaultFile)},
 		Description: "A TURN relay (RFC 8656) that forwards in the kernel.",
 	}.Execute)
 }
 
+// renameDefaultFile corrects the help of the flags that this program shares with sotto.
+func renameDefaultFile(k *kong.Kong) error {
+	return kong.Visit(k.Model, func(node kong.Visitable, next kong.Next) error {
+		if value, ok := node.(*kong.Value); ok {
+			value.Help = strings.ReplaceAll(value.Help, systemd.ConfigFile, systemd.RelayConfigFile)
+		}
+		return next(nil)
+	})
+}
+
 // commands is the root of the command line.
 type commands struct {
+	Setup   setupCommand         `cmd:"" help:"Start the packaged relay with a certificate and a secret, and print the settings for Synapse, Nextcloud Talk and Jitsi."`
 	Serve   turnonly.Command     `cmd:"" help:"Run the TURN relay, with no other port open."`
 	Test    turnonly.TestCommand `cmd:"" help:"Test a TURN relay over each transport from this machine, and name the cause of a failure."`
 	Ctl     ctlCommand           `cmd:"" help:"Issue credentials, and manage the allocations of a relay that runs with --admin."`

@@ -38,8 +38,9 @@ type configCheck struct {
 // Run validates the file and the environment as serve would read them.
 func (c configCheck) Run(env Environment, preflight Preflight) error {
 	c.File = cmp.Or(c.File, env.Getenv(ConfigVariable))
-	if _, err := os.Stat(systemd.ConfigFile); err == nil && c.File == "" && c.Data == "" {
-		c.File = systemd.ConfigFile
+	installed := locateInstalledConfig(env)
+	if _, err := os.Stat(installed); err == nil && c.File == "" && c.Data == "" {
+		c.File = installed
 	}
 	report, err := config.Read(c.File, systemd.AddEnvironment(c.File, env.Environ))
 	if err != nil {

@@ -259,7 +259,7 @@ func (m *Manager) adoptStored(ctx context.Context) error {
 	}
 	if time.Now().Before(m.renewAt) {
 		m.state.Error, m.consecutive, m.retryAt = "", 0, time.Time{}
-		_ = os.Remove(filepath.Join(m.cfg.Dir, errorFile)) // usually absent
+		_ = os.Remove(filepath.Join(m.cfg.Dir, ErrorFile)) // usually absent
 	}
 	m.source.SetIssuance(m.state)
 	return nil
@@ -316,7 +316,7 @@ func (m *Manager) recordFailure(err error) {
 	m.consecutive++
 	m.retryAt = time.Now().Add(delay)
 	m.state.Error, m.state.Failures = describeFailure(err), m.state.Failures+1
-	m.saveFile(errorFile, []byte(m.state.Error))
+	m.saveFile(ErrorFile, []byte(m.state.Error))
 	m.source.SetIssuance(m.state)
 	attrs := []any{"name", m.cfg.Name, "err", m.state.Error, "retry_in", delay.String()}
 	if p := m.source.Status().Check(time.Now()); p != nil {

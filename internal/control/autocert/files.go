@@ -11,13 +11,13 @@ import (
 // Files in Config.Dir.
 const (
 	certificateFile = "current.pem" // the chain, then the private key
-	errorFile       = "last-error"  // exists while issuance fails
+	ErrorFile       = "last-error"  // exists while issuance fails
 )
 
 // ReadStatus returns the state that a Manager has saved in dir, for other processes. Origin is
 // tlscert.OriginSelfSigned, and the validity period zero, until a certificate has been issued.
 func ReadStatus(dir, name string) tlscert.Status {
-	text, _ := os.ReadFile(filepath.Join(dir, errorFile)) // absent after a success
+	text, _ := os.ReadFile(filepath.Join(dir, ErrorFile)) // absent after a success
 	status := tlscert.Status{Origin: tlscert.OriginSelfSigned, ACME: true, IssuanceError: string(text)}
 	if cert, err := loadCopy(dir, name); err == nil {
 		status.Origin, status.NotBefore, status.NotAfter = tlscert.OriginACME, cert.Leaf.NotBefore, cert.Leaf.NotAfter

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -126,3 +127,12 @@ func (l *DirLock) Release() error {
 
 // Leave gives up this process's share of the lock. node.json stays, for the process that serves on.
 func (l *DirLock) Leave() error { return l.file.Close() }
+
+// ReadStartTime returns when the running instance announced itself.
+func ReadStartTime(dir string) (time.Time, error) {
+	info, err := os.Stat(instanceFile(dir))
+	if err != nil {
+		return time.Time{}, err
+	}
+	return info.ModTime(), nil
+}

@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
@@ -55,7 +55,7 @@ func (f *configFile) getString(key string) string {
 func (f *configFile) setValue(key string, value any) { f.err = errors.Join(f.err, f.Set(key, value)) }
 
 // setText sets a key of any type.
-func (f *configFile) setText(key, text string) { f.setValue(key, provision.ParseOverride(key, text)) }
+func (f *configFile) setText(key, text string) { f.setValue(key, settings.ParseOverride(key, text)) }
 
 // addItem adds an item to a list, which the file may give as a single value.
 func (f *configFile) addItem(key, item string) {

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// The commands of the small programs are types that sotto has too, so cli.txt has their subcommands and flags.
+// Most commands of the small programs are types that sotto has too, so cli.txt has their subcommands and flags.
 func TestCommandsOfSmallPrograms(t *testing.T) {
 	command := regexp.MustCompile(`(?m)^  ([a-z][a-z-]*)  `)
 	var found []string
@@ -22,6 +22,12 @@ func TestCommandsOfSmallPrograms(t *testing.T) {
 			for _, m := range command.FindAllStringSubmatch(commands, -1) {
 				found = append(found, program+" "+parent+m[1])
 			}
+		}
+	}
+	for _, own := range []string{"setup start", "setup undo", "test"} { // only sotto-turn has these
+		help := must.Get(exec.Command(lab.Program(t, "sotto-turn"), strings.Fields(own+" --help")...).Output())(t)
+		for _, m := range regexp.MustCompile(`(?m)^  (?:-\w,| {3}) (--[a-z-]+)`).FindAllSubmatch(help, -1) {
+			found = append(found, "sotto-turn "+own+" "+string(m[1]))
 		}
 	}
 	compatlist.Check(t, "programs.txt", found, nil)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
@@ -63,7 +64,7 @@ func TestMergeFindsOwnAddresses(t *testing.T) {
 }
 
 func TestOverridesHaveTheTypeOfTheirKey(t *testing.T) {
-	got := fmt.Sprintf("%#v %#v %q", ParseOverride("cluster.zone", "1"), ParseOverride("media.shards", "1"), ParseOverride("media.public_addresses", "['a', 'b']"))
+	got := fmt.Sprintf("%#v %#v %q", settings.ParseOverride("cluster.zone", "1"), settings.ParseOverride("media.shards", "1"), settings.ParseOverride("media.public_addresses", "['a', 'b']"))
 	if got != `"1" 1 ["a" "b"]` {
 		t.Errorf("got %s", got)
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 )
 
@@ -37,19 +37,6 @@ func bindsMachineAddress(key string, value any) bool {
 	return strings.HasSuffix(key, "listen") && err == nil && !listen.Addr().IsUnspecified() && !listen.Addr().IsLoopback()
 }
 
-// ParseOverride returns the TOML value of a text if the key accepts that, and otherwise the text.
-func ParseOverride(key, text string) any {
-	doc, err := tomledit.Parse([]byte(key + " = " + text))
-	defaults, defaultsErr := tomledit.Parse([]byte(config.FormatMasked(config.Default())))
-	if err != nil || defaultsErr != nil {
-		return text
-	}
-	if _, isString := defaults.Get(key).(string); isString || defaults.Get(key) == nil {
-		return text
-	}
-	return doc.Get(key)
-}
-
 // mergeSettings turns the inviting node's configuration into that of this node. It returns the keys
 // that only the inviting node sets.
 func mergeSettings(shared, own *tomledit.Document, overrides map[string]string, via route) (unset []string, _ error) {
@@ -60,7 +47,7 @@ func mergeSettings(shared, own *tomledit.Document, overrides map[string]string, 
 		}
 	}
 	for key, value := range overrides {
-		values[key] = ParseOverride(key, value)
+		values[key] = settings.ParseOverride(key, value)
 	}
 	for key, value := range shared.All() {
 		switch {

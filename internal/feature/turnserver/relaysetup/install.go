@@ -1,0 +1,118 @@
+package relaysetup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/user"
+	"strconv"
+
+	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
+)
+
+// install starts the relay with the plan, or restores what ran before.
+func (p *plan) install(ctx context.Context) error {
+	ctx, stop := run.UntilSignal(ctx) // an interruption also rolls back
+	defer stop()
+	links := readLinks()
+	if err := p.start(ctx); err != nil {
+		return errors.Join(err, p.rollBack(context.WithoutCancel(ctx), links))
+	}
+	if p.replacesCoturn {
+		p.report("coturn", "stopped; `sotto-turn setup undo` goes back to it")
+	}
+	return systemd.Control(ctx, "enable", systemd.RelayUnit)
+}
+
+func (p *plan) start(ctx context.Context) error {
+	if err := errors.Join(systemd.CreatePublicDir(configDir), linkCertificate(p.Certificate)); err != nil {
+		return err
+	}
+	forgetIssuanceError()
+	if p.wasRunning && !p.replacesCoturn && bytes.Equal(p.previous, p.file.Bytes()) && !isEditedSinceStart() {
+		return systemd.Control(ctx, "reload", systemd.RelayUnit) // keeps the allocations, and retries ACME
+	}
+	if err := writeForRelay(systemd.RelayConfigFile, p.file.Bytes()); err != nil {
+		return err
+	}
+	if p.replacesCoturn {
+		if err := suspendCoturn(ctx); err != nil {
+			return err
+		}
+	}
+	return systemd.RestartRelay(ctx)
+}
+
+func isEditedSinceStart() bool {
+	file, fileErr := os.Stat(systemd.RelayConfigFile)
+	started, err := dirlock.ReadStartTime(dataDir)
+	return fileErr != nil || err != nil || file.ModTime().After(started)
+}
+
+func (p *plan) rollBack(ctx context.Context, links tlscert.Files) error {
+	err := errors.Join(systemd.Control(ctx, "stop", systemd.RelayUnit), linkCertificate(links))
+	if p.previous == nil {
+		err = errors.Join(err, os.RemoveAll(systemd.RelayConfigFile))
+	} else if err = errors.Join(err, writeForRelay(systemd.RelayConfigFile, p.previous)); p.wasRunning {
+		err = errors.Join(err, systemd.RestartRelay(ctx))
+	}
+	if p.replacesCoturn {
+		err = errors.Join(err, p.resumeCoturn(ctx))
+	}
+	if err != nil {
+		return fmt.Errorf("restore the previous state: %w", err)
+	}
+	p.report("Relay", "the changes were undone")
+	return nil
+}
+
+// Undo stops the relay, sets its configuration aside, and starts coturn if [Run] has stopped it.
+func Undo(ctx context.Context, out io.Writer) error {
+	if err := checkUnit(ctx); err != nil {
+		return err
+	}
+	if !exists(systemd.RelayConfigFile) && !exists(coturnOverride) {
+		return errors.New("there is no setup to undo")
+	}
+	if err := systemd.Control(ctx, "disable", "--now", systemd.RelayUnit); err != nil {
+		return err
+	}
+	c := Config{Stderr: out}
+	if err := c.resumeCoturn(ctx); err != nil || !exists(systemd.RelayConfigFile) {
+		return err
+	}
+	const kept = systemd.RelayConfigFile + ".undone"
+	if err := errors.Join(os.Rename(systemd.RelayConfigFile, kept), os.RemoveAll(certificateCopy)); err != nil {
+		return err
+	}
+	c.report("Relay", "stopped; its configuration is now %s", kept)
+	return nil
+}
+
+// writeForRelay writes a file that only root and the relay can read.
+func writeForRelay(name string, text []byte) error {
+	group, err := user.LookupGroup(unitGroup)
+	if err != nil {
+		return err
+	}
+	gid, err := strconv.Atoi(group.Gid)
+	if err != nil {
+		return err
+	}
+	if err := atomicfile.Put(name, text, 0o640); err != nil {
+		return err
+	}
+	return os.Chown(name, 0, gid)
+}
+
+func exists(name string) bool {
+	_, err := os.Lstat(name)
+	return err == nil
+}
