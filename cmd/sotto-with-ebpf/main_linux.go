@@ -1,4 +1,4 @@
-// Command sotto-with-ebpf runs sotto in the container image with the capabilities for kernel forwarding.
+// Command sotto-with-ebpf runs the server of a container image with the capabilities for kernel forwarding.
 //
 // A container runtime passes no ambient capabilities, so a user other than root gets only those that
 // the container allows and the executable has as file capabilities. This program has them, and makes them
@@ -19,7 +19,11 @@ import (
 func main() {
 	// Secure mode has set this variable.
 	env := slices.DeleteFunc(os.Environ(), func(variable string) bool { return variable == "GOTRACEBACK=none" })
-	err := capability.Exec(capability.KernelForwarding, append([]string{"/usr/bin/sotto"}, os.Args[1:]...), env)
+	server := "/usr/bin/sotto"
+	if _, err := os.Stat(server); err != nil { // each image has one of the two
+		server = "/usr/bin/sotto-turn"
+	}
+	err := capability.Exec(capability.KernelForwarding, append([]string{server}, os.Args[1:]...), env)
 	if errors.Is(err, syscall.EPERM) {
 		err = fmt.Errorf("%w; the container needs the capabilities BPF, NET_ADMIN and PERFMON, "+
 			"and image storage that keeps file capabilities and is not mounted nosuid", err)

@@ -3,8 +3,10 @@ package main
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/goreleaser/nfpm/v2"
@@ -25,21 +27,52 @@ var recommendedPackages = []string{
 // debVersion sorts a pre-release before its release.
 func (r *release) debVersion() string { return strings.Replace(r.version, "-", "~", 1) }
 
-func (r *release) writeDeb(t target, generated map[string][]byte) error {
+// debPackage is what differs between the Debian packages.
+type debPackage struct {
+	description string
+	scripts     string // the directory of the maintainer scripts, in deploy
+	recommends  []string
+	generated   []entry
+	copied      map[string]string // files in deploy, by destination
+}
+
+func (r *release) writeApplianceDeb(t target, generated map[string][]byte) error {
+	p := debPackage{
+		description: "video meeting server with end-to-end encryption\n" +
+			"One binary contains a WebRTC SFU, a web client, a TURN relay, accounts and a\nkey service.",
+		scripts: "debian", recommends: recommendedPackages,
+		generated: []entry{
+			newFile("usr/share/man/man1/sotto.1.gz", compress(generated["man"])),
+			newFile("usr/share/bash-completion/completions/sotto", generated["bash"]),
+			newFile("usr/share/zsh/vendor-completions/_sotto", generated["zsh"]),
+			newFile("usr/share/fish/vendor_completions.d/sotto.fish", generated["fish"]),
+		},
+		copied: map[string]string{"/etc/sotto/sotto.toml": "debian/sotto.toml"},
+	}
+	for _, name := range []string{"monitoring/alerts.yml", "monitoring/dashboard.json", "haproxy/haproxy.cfg", "haproxy/haproxy-tcp.cfg", "haproxy/keepalived.conf"} {
+		p.copied["/usr/share/sotto/"+name] = name
+	}
+	return r.writeDeb(t, p, "systemd")
+}
+
+func (r *release) writeRelayDeb(t target) error {
+	return r.writeDeb(t, debPackage{
+		description: "TURN relay that forwards in the kernel\n" +
+			"A relay for Synapse, Nextcloud Talk, Jitsi and other WebRTC applications. It\ncan import the configuration of coturn.",
+		scripts: "turn",
+	}, "turn")
+}
+
+// writeDeb adds the binary, the manual, and the units and users in a directory of deploy.
+func (r *release) writeDeb(t target, p debPackage, unitDir string) error {
 	entries, err := r.readManual(t)
 	if err != nil {
 		return err
 	}
 	for i := range entries {
-		entries[i].path = "usr/share/doc/sotto/" + entries[i].path
+		entries[i].path = "usr/share/doc/" + t.program + "/" + entries[i].path
 	}
-	entries = append(entries,
-		entry{path: "usr/bin/sotto", mode: 0o755, content: t.binary},
-		newFile("usr/share/man/man1/sotto.1.gz", compress(generated["man"])),
-		newFile("usr/share/bash-completion/completions/sotto", generated["bash"]),
-		newFile("usr/share/zsh/vendor-completions/_sotto", generated["zsh"]),
-		newFile("usr/share/fish/vendor_completions.d/sotto.fish", generated["fish"]),
-	)
+	entries = append(append(entries, p.generated...), entry{path: "usr/bin/" + t.program, mode: 0o755, content: t.binary})
 	var contents files.Contents
 	add := func(source, destination, kind string, mode os.FileMode) {
 		contents = append(contents, &files.Content{
@@ -57,40 +90,39 @@ func (r *release) writeDeb(t target, generated map[string][]byte) error {
 		add(staged, "/"+e.path, files.TypeFile, e.mode)
 	}
 	source := func(name string) string { return filepath.Join(r.root, "deploy", name) }
-	units, err := os.ReadDir(source("systemd"))
+	units, err := os.ReadDir(source(unitDir))
 	if err != nil {
 		return err
 	}
 	for _, unit := range units {
 		if name := unit.Name(); strings.HasPrefix(name, "sotto") {
-			add(source("systemd/"+name), "/usr/lib/systemd/system/"+name, files.TypeFile, 0o644)
+			add(source(unitDir+"/"+name), "/usr/lib/systemd/system/"+name, files.TypeFile, 0o644)
 		}
 	}
-	add(source("systemd/sysusers.conf"), "/usr/lib/sysusers.d/sotto.conf", files.TypeFile, 0o644)
-	add(source("systemd/sysctl.conf"), "/usr/lib/sysctl.d/09-sotto.conf", files.TypeFile, 0o644)
-	add(source("debian/sotto.toml"), "/etc/sotto/sotto.toml", files.TypeConfigNoReplace, 0o640)
-	for _, name := range []string{"alerts.yml", "dashboard.json"} {
-		add(filepath.Join(r.root, "deploy/monitoring", name), "/usr/share/sotto/monitoring/"+name, files.TypeFile, 0o644)
+	add(source(unitDir+"/sysusers.conf"), "/usr/lib/sysusers.d/"+t.program+".conf", files.TypeFile, 0o644)
+	add(source("systemd/sysctl.conf"), "/usr/lib/sysctl.d/09-"+t.program+".conf", files.TypeFile, 0o644)
+	add(filepath.Join(r.root, "LICENSE"), "/usr/share/doc/"+t.program+"/copyright", files.TypeFile, 0o644)
+	for _, destination := range slices.Sorted(maps.Keys(p.copied)) {
+		if strings.HasPrefix(destination, "/etc/") {
+			add(source(p.copied[destination]), destination, files.TypeConfigNoReplace, 0o640)
+		} else {
+			add(source(p.copied[destination]), destination, files.TypeFile, 0o644)
+		}
 	}
-	for _, name := range []string{"haproxy.cfg", "haproxy-tcp.cfg", "keepalived.conf"} {
-		add(source("haproxy/"+name), "/usr/share/sotto/haproxy/"+name, files.TypeFile, 0o644)
-	}
-	add(filepath.Join(r.root, "LICENSE"), "/usr/share/doc/sotto/copyright", files.TypeFile, 0o644)
 
 	info := nfpm.WithDefaults(&nfpm.Info{
-		Name: "sotto", Arch: t.arch, Version: r.debVersion(), VersionSchema: "none", Section: "net", Priority: "optional",
+		Name: t.program, Arch: t.arch, Version: r.debVersion(), VersionSchema: "none", Section: "net", Priority: "optional",
 		Maintainer: "The Sotto project", Homepage: homepage, License: "Apache-2.0", MTime: r.time, DisableGlobbing: true,
-		Description: "video meeting server with end-to-end encryption\n" +
-			"One binary contains a WebRTC SFU, a web client, a TURN relay, accounts and a\nkey service.",
+		Description: p.description,
 		Overridables: nfpm.Overridables{
-			Depends: []string{"ca-certificates", "systemd"}, Recommends: recommendedPackages, Contents: contents,
-			Scripts: nfpm.Scripts{PostInstall: source("debian/postinst"), PreRemove: source("debian/prerm"), PostRemove: source("debian/postrm")},
+			Depends: []string{"ca-certificates", "systemd"}, Recommends: p.recommends, Contents: contents,
+			Scripts: nfpm.Scripts{PostInstall: source(p.scripts + "/postinst"), PreRemove: source(p.scripts + "/prerm"), PostRemove: source(p.scripts + "/postrm")},
 		},
 	})
 	var archive bytes.Buffer
 	if err := deb.Default.Package(info, &archive); err != nil {
 		return err
 	}
-	suffix := t.arch + ".deb"
-	return errors.Join(r.writeArtifact(suffix, archive.Bytes()), r.indexPackage(r.nameArtifact(suffix), archive.Bytes()))
+	name := r.nameProgramArtifact(t.program, t.arch+".deb")
+	return errors.Join(r.writeFile(name, archive.Bytes()), r.indexPackage(name, archive.Bytes()))
 }

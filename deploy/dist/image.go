@@ -25,7 +25,7 @@ import (
 const imageUser = 65532
 
 // writeImage writes an OCI image layout with one multi-platform image, as a tar archive.
-func (r *release) writeImage(targets []target) error {
+func (r *release) writeImage(program string, targets []target) error {
 	var index v1.ImageIndex = empty.Index
 	for _, t := range targets {
 		image, err := r.createImage(t)
@@ -36,14 +36,14 @@ func (r *release) writeImage(targets []target) error {
 			Add: image, Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: t.arch}},
 		})
 	}
-	dir := filepath.Join(r.work, "image")
+	dir := filepath.Join(r.work, "image", program)
 	path, err := layout.Write(dir, empty.Index)
 	if err != nil {
 		return err
 	}
 	tag, _, _ := strings.Cut(r.version, "+") // the chart's default
 	if err := path.AppendIndex(index, layout.WithAnnotations(map[string]string{
-		"org.opencontainers.image.ref.name": tag, "io.containerd.image.name": "localhost/sotto:" + tag,
+		"org.opencontainers.image.ref.name": tag, "io.containerd.image.name": "localhost/" + program + ":" + tag,
 	})); err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (r *release) writeImage(targets []target) error {
 	if err != nil {
 		return err
 	}
-	return r.writeArtifact("oci.tar", archive)
+	return r.writeFile(r.nameProgramArtifact(program, "oci.tar"), archive)
 }
 
 func (r *release) createImage(t target) (v1.Image, error) {
@@ -81,7 +81,7 @@ func (r *release) createImage(t target) (v1.Image, error) {
 	archive, err := r.createTar("", append(entries,
 		entry{path: "tmp", mode: fs.ModeDir | fs.ModeSticky | 0o777},
 		entry{path: "var/lib/sotto", mode: fs.ModeDir | 0o700, owner: imageUser},
-		entry{path: "usr/bin/sotto", mode: 0o755, content: t.binary},
+		entry{path: "usr/bin/" + t.program, mode: 0o755, content: t.binary},
 		launcher,
 		newFile("usr/share/THIRD-PARTY-LICENSES", t.licenses),
 		newFile("etc/passwd", fmt.Appendf(nil, "root:x:0:0::/:\nsotto:x:%d:%[1]d::/var/lib/sotto:\n", imageUser)),
@@ -96,14 +96,18 @@ func (r *release) createImage(t target) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
+	ports := map[string]struct{}{"8443/tcp": {}, "8443/udp": {}}
+	if t.program == relayProgram {
+		ports = map[string]struct{}{"3478/tcp": {}, "3478/udp": {}, "5349/tcp": {}, "5349/udp": {}}
+	}
 	base := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
 	image, err := mutate.ConfigFile(base, &v1.ConfigFile{
 		OS: "linux", Architecture: t.arch, Created: v1.Time{Time: r.time}, RootFS: v1.RootFS{Type: "layers"},
 		Config: v1.Config{
-			User: fmt.Sprintf("%d:%[1]d", imageUser), Entrypoint: []string{"/usr/bin/sotto"}, Cmd: []string{"serve"},
+			User: fmt.Sprintf("%d:%[1]d", imageUser), Entrypoint: []string{"/usr/bin/" + t.program}, Cmd: []string{"serve"},
 			Env:          []string{"PATH=/usr/bin", "container=oci", "XDG_STATE_HOME=/var/lib"}, // the data directory is /var/lib/sotto
 			Volumes:      map[string]struct{}{"/var/lib/sotto": {}},
-			ExposedPorts: map[string]struct{}{"8443/tcp": {}, "8443/udp": {}},
+			ExposedPorts: ports,
 			Labels: map[string]string{
 				"org.opencontainers.image.title": "Sotto", "org.opencontainers.image.source": homepage,
 				"org.opencontainers.image.version": r.version, "org.opencontainers.image.revision": r.commit,

@@ -28,6 +28,7 @@ type release struct {
 	root, out, work string // the checkout, the output and a temporary directory
 	number          string // replaces the source's version number
 	binary          string // is packaged instead of a new build
+	withRelay       bool   // sotto-turn is built although binary is set
 	key, aptKey     string
 	feedDays        int
 
@@ -43,6 +44,7 @@ func main() {
 	flag.StringVar(&r.out, "out", "../../dist", "output directory; the files of an earlier release in it are removed")
 	flag.StringVar(&r.number, "version", "", "semantic version (default: internal/version/VERSION)")
 	flag.StringVar(&r.binary, "binary", "", "for tests: package this native binary, and write no image and no other program")
+	flag.BoolVar(&r.withRelay, "with-turn", false, "with -binary: also build the files of sotto-turn")
 	flag.StringVar(&r.aptKey, "apt-key", "", "OpenPGP secret key that signs the apt repository (default without -key: a development key)")
 	flag.IntVar(&r.feedDays, "feed-days", 90, "days until the update feed expires")
 	archs := flag.String("arch", "amd64 arm64", "architectures, separated by spaces or commas")
@@ -67,6 +69,9 @@ func (r *release) build(archs, clientSystems []string) (err error) {
 	programs := smallPrograms
 	if r.binary != "" {
 		archs, programs, clientSystems = []string{runtime.GOARCH}, nil, nil
+		if r.withRelay {
+			programs = []string{relayProgram}
+		}
 	}
 	if len(archs) == 0 {
 		return errors.New("no architecture was given")
@@ -96,15 +101,21 @@ func (r *release) build(archs, clientSystems []string) (err error) {
 	if err := r.writeArtifact("sdk.tgz", generated["sdk"]); err != nil {
 		return err
 	}
-	var targets []target
+	images := map[string][]target{}
 	for _, arch := range archs {
 		t, err := r.buildTarget(arch, generated)
 		if err != nil {
 			return fmt.Errorf("%s: %w", arch, err)
 		}
-		targets = append(targets, t)
+		if r.binary == "" {
+			images[t.program] = append(images[t.program], t)
+		}
 		for _, program := range programs {
-			if err := r.writeProgram(program, arch); err != nil {
+			t, err := r.writeProgram(program, arch)
+			if err == nil && program == relayProgram {
+				images[program], err = append(images[program], t), r.writeRelayDeb(t)
+			}
+			if err != nil {
 				return fmt.Errorf("%s for %s: %w", program, arch, err)
 			}
 		}
@@ -114,9 +125,9 @@ func (r *release) build(archs, clientSystems []string) (err error) {
 			}
 		}
 	}
-	if r.binary == "" {
-		if err := r.writeImage(targets); err != nil {
-			return fmt.Errorf("image: %w", err)
+	for program, targets := range images {
+		if err := r.writeImage(program, targets); err != nil {
+			return fmt.Errorf("image of %s: %w", program, err)
 		}
 	}
 	return errors.Join(r.writePublicKey(), r.writeChecksums(), r.writeManifest(), r.writeFeed(archs), r.writeRepository(archs))
@@ -124,7 +135,7 @@ func (r *release) build(archs, clientSystems []string) (err error) {
 
 // target is the binary of one architecture.
 type target struct {
-	arch             string
+	program, arch    string
 	binary, licenses []byte
 }
 
@@ -134,7 +145,7 @@ func (r *release) buildTarget(arch string, generated map[string][]byte) (t targe
 	if err != nil {
 		return t, err
 	}
-	t.arch = arch
+	t.program, t.arch = "sotto", arch
 	if t.binary, err = os.ReadFile(path); err != nil {
 		return t, err
 	}
@@ -145,7 +156,7 @@ func (r *release) buildTarget(arch string, generated map[string][]byte) (t targe
 	if t.licenses, err = r.collectLicenses(dependencies, true); err != nil {
 		return t, err
 	}
-	return t, errors.Join(r.writeSBOM(t, dependencies), r.writeDeb(t, generated), r.writeTarball(t, generated))
+	return t, errors.Join(r.writeSBOM(t, dependencies), r.writeApplianceDeb(t, generated), r.writeTarball(t, generated))
 }
 
 func (r *release) readCommit() error {
@@ -187,7 +198,7 @@ func (r *release) readVersionTime() error {
 
 // compile returns the path of a command's binary for a platform, and builds it at the first call.
 func (r *release) compile(command, system, arch string) (string, error) {
-	if r.binary != "" {
+	if r.binary != "" && command == "sotto" {
 		return filepath.Abs(r.binary)
 	}
 	path := filepath.Join(r.work, command+"-"+system+"-"+arch)
@@ -244,16 +255,18 @@ func (r *release) clearOutput() error {
 func (r *release) listArtifacts() (names []string, err error) {
 	entries, err := os.ReadDir(r.out)
 	for _, entry := range entries {
-		if entry.Type().IsRegular() && strings.HasPrefix(entry.Name(), "sotto_") {
+		if entry.Type().IsRegular() && (strings.HasPrefix(entry.Name(), "sotto_") || strings.HasPrefix(entry.Name(), relayProgram+"_")) {
 			names = append(names, entry.Name())
 		}
 	}
 	return names, err
 }
 
-// nameArtifact returns sotto_VERSION_suffix. It avoids "+", which some web servers read as a space.
-func (r *release) nameArtifact(suffix string) string {
-	return "sotto_" + cmp.Or(r.number, strings.Replace(r.version, "+", "-", 1)) + "_" + suffix
+func (r *release) nameArtifact(suffix string) string { return r.nameProgramArtifact("sotto", suffix) }
+
+// nameProgramArtifact returns PROGRAM_VERSION_suffix. It avoids "+", which some web servers read as a space.
+func (r *release) nameProgramArtifact(program, suffix string) string {
+	return program + "_" + cmp.Or(r.number, strings.Replace(r.version, "+", "-", 1)) + "_" + suffix
 }
 
 func (r *release) writeArtifact(suffix string, content []byte) error {

@@ -52,8 +52,9 @@ func TestOrder(t *testing.T) {
 
 func TestFilesRepeatTheNumber(t *testing.T) {
 	for file, text := range map[string]string{
-		"CHANGELOG.md":                 "\n## NUMBER\n",
-		"deploy/helm/sotto/Chart.yaml": "\nversion: NUMBER\nappVersion: NUMBER\n",
+		"CHANGELOG.md":                      "\n## NUMBER\n",
+		"deploy/helm/sotto-turn/Chart.yaml": "\nversion: NUMBER\nappVersion: NUMBER\n",
+		"deploy/helm/sotto/Chart.yaml":      "\nversion: NUMBER\nappVersion: NUMBER\n",
 	} {
 		content, err := os.ReadFile("../../" + file)
 		if want := strings.ReplaceAll(text, "NUMBER", Number()); err != nil || !strings.Contains(string(content), want) {

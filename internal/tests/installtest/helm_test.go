@@ -121,7 +121,7 @@ func formatPodAddress(component string, replica int) string {
 func prepareChart(t *testing.T, values string) *chartRun {
 	findArtifact(t, "oci.tar", "helm", "curl")
 	createBridge(t)
-	r := &chartRun{t: t, image: unpackImage(t), running: map[*pod]*lab.Process{}}
+	r := &chartRun{t: t, image: unpackImage(t, "sotto"), running: map[*pod]*lab.Process{}}
 	r.objects = renderChart(t, hostName+":8443", "tls: {secretName: meet, privateCA: true}\n"+values)
 	r.files = map[string]map[string]string{"meet": createTLSSecret(t), "sotto-streaming": {}, "sotto-captions": {}, "sotto-content": {"token": rand.Text()}, "sotto-recorder": {"token": rand.Text()}}
 	r.database = startManagedDatabase(t)

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -98,6 +99,9 @@ func findArtifact(t *testing.T, suffix string, programs ...string) string {
 	suite.Require(t, suite.Operations)
 	requireRelease(t, programs...)
 	files := must.Get(filepath.Glob(filepath.Join(os.Getenv(distVariable), "*"+suffix)))(t)
+	files = slices.DeleteFunc(files, func(file string) bool { // those of sotto-turn must be asked for by name
+		return strings.HasPrefix(filepath.Base(file), "sotto-turn_") && !strings.HasPrefix(suffix, "sotto-turn_")
+	})
 	if len(files) != 1 {
 		t.Fatalf("files that end in %s: %q", suffix, files)
 	}

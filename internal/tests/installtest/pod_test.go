@@ -95,8 +95,8 @@ type image struct {
 }
 
 // unpackImage reads the image with skopeo, as an operator does to push it.
-func unpackImage(t *testing.T) (i image) {
-	archive, dir := "oci-archive:"+findArtifact(t, "oci.tar", "skopeo"), t.TempDir()
+func unpackImage(t *testing.T, program string) (i image) {
+	archive, dir := "oci-archive:"+findArtifact(t, program+"_*oci.tar", "skopeo"), t.TempDir()
 	run(t, "skopeo", "--insecure-policy", "--override-arch", runtime.GOARCH, "copy", archive, "dir:"+dir)
 	var manifest struct {
 		Config struct{ Digest string }

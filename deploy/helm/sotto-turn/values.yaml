@@ -1,0 +1,38 @@
+# See docs/turn.md. image.repository and secretName are required.
+
+image:
+  repository: ""
+  tag: ""    # default: the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+secretName: ""   # a Secret whose key "secrets" has the shared secrets, one per line
+
+tls:
+  secretName: ""   # a kubernetes.io/tls Secret; empty: no TLS and no DTLS
+  port: 5349
+
+# One relay runs on each selected node, on the node's own addresses. Ports must be 1024 or higher.
+nodeSelector: {}
+tolerations: []
+port: 3478
+adminPort: 8446
+adminAddress: 127.0.0.1   # 0.0.0.0 lets Prometheus scrape; restrict it with server.admin_allow
+
+# Behind a NAT, as in most clouds: stun:HOST, or for a single node its public address or name.
+publicAddress: ""
+
+kernelForwarding: true   # relay with eBPF; adds BPF, NET_ADMIN and PERFMON
+
+# Further keys of the configuration file by table, such as {turn: {allow_peers: [10.1.0.0/16]}}.
+config:
+  turn:
+    user_allocations: 500
+    disable_tcp_relay: true
+  log:
+    format: json
+
+resources:
+  requests: {cpu: 100m, memory: 128Mi}
+priorityClassName: ""
+podAnnotations: {}
