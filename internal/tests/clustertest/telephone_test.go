@@ -62,15 +62,21 @@ func TestTelephonesOnAnyNode(t *testing.T) {
 		return nil
 	})
 
+	hasRung := false
 	ring := func() string {
 		call := must.Get(client.DialOut(must.Context(t), host.Client, "+12025550100"))(t)
 		must.Eventually(t, func() error {
 			events := probe.EventsOf[*wire.CallChanged](host)
+			// The node learns that the gateway dials out just after the link is up.
+			if !hasRung && slices.ContainsFunc(events, func(e *wire.CallChanged) bool { return e.Call == call && e.State == wire.CallFailed }) {
+				call = must.Get(client.DialOut(must.Context(t), host.Client, "+12025550100"))(t)
+			}
 			if !slices.ContainsFunc(events, func(e *wire.CallChanged) bool { return *e == wire.CallChanged{Call: call, State: wire.CallRinging} }) {
 				return fmt.Errorf("the call does not ring after %d events", len(events))
 			}
 			return nil
 		})
+		hasRung = true
 		return call
 	}
 	must.Succeed(t, client.CancelDialOut(must.Context(t), host.Client, ring()))

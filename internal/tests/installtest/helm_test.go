@@ -249,7 +249,7 @@ func (r *chartRun) checkFurtherServices(core, kms *pod) {
 func (r *chartRun) checkLiveness(p *pod) {
 	t, c := r.t, p.spec.Containers[0]
 	// Only the service's own writes fail.
-	must.Get(r.database.Query(t.Context(), "sotto_kms", "ALTER TABLE idempotency ADD CHECK (false) NOT VALID"))(t)
+	must.Get(r.database.Query(t.Context(), "sotto_kms", "ALTER TABLE store_lane ADD CHECK (false) NOT VALID"))(t)
 	must.Eventually(t, func() error { return contains(fmt.Sprint(p.probe(c.LivenessProbe)), "is stuck") })
 	r.database.Stop()
 	must.Succeed(t, p.probe(c.LivenessProbe), contains(fmt.Sprint(p.probe(c.ReadinessProbe)), "unavailable for writes"))
