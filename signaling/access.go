@@ -148,7 +148,7 @@ func (a *roomAccess) noteArrival(p Principal) {
 // noteEmpty starts the time within which a participant can continue the meeting. An encoder that
 // stops only interrupts it, so that its viewers can wait for a restart or a host.
 func (a *roomAccess) noteEmpty(last *Session, reason wire.LeftReason) {
-	if reason == wire.LeftExpired || reason == wire.LeftError || last.direct {
+	if reason == wire.LeftExpired || reason == wire.LeftError || last.direct || last.principal.isIngest() {
 		a.enterPhase(meetingInterrupted, outageGrace)
 	} else {
 		a.enterPhase(meetingLeft, reloadGrace)

@@ -189,6 +189,9 @@ func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, text
 
 // checkEntry returns the reason why a principal may not join, or nil. The room's lock is held.
 func (a *roomAdmission) checkEntry(p Principal) *wire.Error {
+	if p.findStreamKey() != "" && a.room.encryption.group.Policy().Level == wire.EncryptionOff {
+		p.admitted = true // also through a connector, which needs no keys from a host here
+	}
 	switch {
 	case a.room.departed.Load():
 		return refuseMoved()

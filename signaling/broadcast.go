@@ -378,7 +378,8 @@ func (b *roomBroadcast) listPublishers() (publishers []broadcast.Publisher) {
 	for _, m := range b.room.seated {
 		if m.breakoutID == mainRoom {
 			publishers = append(publishers, broadcast.Publisher{
-				ID: string(m.participant), Host: m.principal.Role == wire.RoleHost, Stream: m.direct, Tracks: b.room.encryption.fallback.listBroadcastTracks(m),
+				ID: string(m.participant), Host: m.principal.Role == wire.RoleHost, Tracks: b.room.encryption.fallback.listBroadcastTracks(m),
+				Stream: m.direct || m.principal.isIngest() && m.principal.telephone.sponsor == "",
 			})
 		}
 	}

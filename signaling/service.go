@@ -369,6 +369,11 @@ func (s *Service) CloseRoom(ctx context.Context, room string) error {
 	if r := s.room(proper); r != nil {
 		r.close(ctx)
 	}
+	if grants := s.cfg.findGrants(); grants != nil { // stream keys would stay listed forever
+		if err := grants.RevokeRoom(ctx, proper, ""); err != nil {
+			_ = s.public(err, "update the list of grants")
+		}
+	}
 	if rooms, ok := s.cfg.Directory.(*Rooms); ok && rooms.db != nil {
 		schedule := &Schedule{s, scheduleStore{rooms}}
 		schedule.notifyInvitees(ctx, proper)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/signaling/streamkey"
 	"github.com/sotto-edge/sotto/internal/signaling/whiprelay"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -169,7 +170,10 @@ func (s *Service) admitStream(ctx context.Context, r *StreamRequest, check func(
 func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Offer, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	p, ice, err := s.admitStream(ctx, &r, s.cfg.Streams.Ingest)
+	if streamkey.IsKey(r.Caller.Bearer) {
+		r.Room = s.cfg.resolveReference(r.Room)
+	}
+	p, ice, err := s.admitStream(ctx, &r, s.cfg.verifyPublisher)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -231,6 +235,7 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 		s.unregister(sess)
 		return nil, nil, room.refuseEntry()
 	}
+	replaceEncoders(sess)
 	s.counters.ingests.Add(1)
 	s.log.Info("signaling: stream started", slog.String("room", room.id), slog.String("participant", string(sess.participant)),
 		slog.String("token", p.ID), slog.String("client", r.Client), slog.String("remote", r.Remote))

@@ -114,7 +114,8 @@ type StreamGrant struct {
 // IssuedStream is a token for a stream, and where to use it.
 type IssuedStream struct {
 	Issued
-	URL string `json:"url" doc:"WHIP or WHEP endpoint. Send the token as a bearer token."`
+	URL  string `json:"url" doc:"WHIP or WHEP endpoint. Send the token as a bearer token."`
+	Link string `json:"link,omitempty" doc:"For a viewer token, the link that opens the broadcast in a browser."`
 }
 
 // Issued is a token that has been made.

@@ -31,6 +31,8 @@ function sendJson(request, target, options, body) {
 
 export class ConsoleLab {
   errors = []
+  /** @type {Awaited<ReturnType<typeof chromium>>} */
+  browser
 
   /** Without `claim`, the installation has no account yet. `devices` is that of `chromium`. */
   static async start({ config = '', claim = true, devices = 0, server = new Server(config) } = {}) {

@@ -2,5 +2,8 @@
 import type { TestHandle } from '../src/pages/meeting/handle';
 
 declare global {
-  interface Window { readonly sotto: TestHandle }
+  interface Window {
+    readonly sotto: TestHandle;
+    readonly lab: { loudest(stream: MediaStream): Promise<number> };
+  }
 }

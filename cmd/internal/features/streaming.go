@@ -28,7 +28,7 @@ func (a *installation) openLiveStreams() *live.Manager {
 		a.Cluster.Redundancy.AddCheck(m.Connectors.CheckRedundancy)
 	}
 	m.MountHostAPI(a.Mux, a.RecordRefusals)
-	a.Meetings.Encoders = live.ServeEncoders(m, a.Rooms)
+	a.Meetings.Encoders = live.ServeEncoders(m, a.Rooms, a.RoomIDs)
 	a.serveHub(m.Hub, datadir.Streaming(a.DataDir))
 	obs.Expose(a.Metrics, "sotto_stream_link", func() (streamlink.Stats, error) { return m.Hub.Stats(), nil })
 	a.Exclusive.Go("live streams", func(ctx context.Context) error {

@@ -13,6 +13,7 @@ const (
 	RejoinToken        Kind = "rejoin-token"
 	ViewerToken        Kind = "viewer-token"
 	IngestToken        Kind = "ingest-token"
+	StreamKey          Kind = "stream-key"
 	ClusterToken       Kind = "cluster-token"
 	ApplicationKey     Kind = "application-key"
 	ApplicationToken   Kind = "application-token"
@@ -42,7 +43,7 @@ const (
 // IsTransferable reports whether an administrator can give a grant of this kind another issuer.
 func (k Kind) IsTransferable() bool {
 	switch k {
-	case AdminToken, OpenerToken, ViewerToken, IngestToken, ApplicationKey, BotKey, Invitation, ClientSecret, SCIMToken:
+	case AdminToken, OpenerToken, ViewerToken, IngestToken, StreamKey, ApplicationKey, BotKey, Invitation, ClientSecret, SCIMToken:
 		return true
 	}
 	return false

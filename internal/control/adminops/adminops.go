@@ -36,6 +36,8 @@ type Sources struct {
 	Insight      Insight
 	Usage        UsageReader
 	Quality      func(ctx context.Context, room string) (Quality, error)
+	// CreateStreamKey creates a key whose issuer is the context's caller.
+	CreateStreamKey func(context.Context, StreamKeyRequest) (CreatedStreamKey, error)
 	// AcknowledgeRewinds ends the fault database_rewound.
 	AcknowledgeRewinds func(context.Context) error
 	// CaptionsToken admits captions connectors on other machines.
@@ -66,6 +68,7 @@ func Register(api huma.API, sources Sources, log *slog.Logger) {
 	h.registerGrants()
 	h.registerDiagnostics()
 	h.registerApplications()
+	h.registerStreamKeys()
 	h.registerBackups()
 	registerUpdates(h)
 	h.registerSettings()

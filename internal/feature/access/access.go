@@ -121,10 +121,24 @@ func (s *Grants) Check(ctx context.Context, l grant.Lineage) error {
 	if cause == "" {
 		return nil
 	}
+	return s.countRefusal(cause)
+}
+
+func (s *Grants) countRefusal(cause grant.Cause) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stats.Refused[string(cause)]++
 	return cause
+}
+
+// LookUp returns a stored grant, from memory after the first call, or grant.Revoked if there is none.
+// It does not check the issuer.
+func (s *Grants) LookUp(ctx context.Context, id string) (grant.Grant, error) {
+	r, err := s.cache.lookUp(ctx, id)
+	if r.revoked {
+		return grant.Grant{}, s.countRefusal(grant.Revoked)
+	}
+	return r.Grant, err
 }
 
 // findEnd follows a lineage through its parents, and returns "" if none has ended.

@@ -136,10 +136,13 @@ func (s *Grants) Replace(ctx context.Context, id, successor string) error {
 
 // RevokeRoom removes a room's tokens from the lists, except one, after a reset of its links. Signaling
 // refuses them itself. Check still accepts them, so the participants of a running meeting stay.
-// The new revision tells the meeting's node of the reset.
+// The new revision tells the meeting's node of the reset. The room's stream keys are revoked.
 func (s *Grants) RevokeRoom(ctx context.Context, room, except string) error {
 	now := store.Micros(time.Now())
-	return s.commitChange(ctx, func(tx *store.Tx, _ int64) error {
+	return s.commitChange(ctx, func(tx *store.Tx, revision int64) error {
+		if _, err := tx.Exec(revokeKeys, now, revision, room); err != nil {
+			return err
+		}
 		_, err := tx.Exec(expireRoom, now, now, room, except)
 		return err
 	})

@@ -33,6 +33,7 @@ var (
 	revokeTree    = Domain.Query(markRevoked + `id IN (WITH RECURSIVE tree (id) AS (
 		SELECT id FROM access_grant WHERE id = ? UNION SELECT g.id FROM access_grant g JOIN tree ON g.parent = tree.id) SELECT id FROM tree)`)
 	expireRoom   = Domain.Query(`UPDATE access_grant SET expires = ? WHERE expires > ? AND scope = ? AND id <> ? AND kind IN ('host-token', 'viewer-token', 'ingest-token')`)
+	revokeKeys   = Domain.Query(markRevoked + `scope = ? AND kind = 'stream-key'`)
 	selectOfHost = Domain.Query(selectGrants + `scope = ? AND kind = 'host-token' AND account = ? AND device = ? AND parent = ? AND binding = ? AND revoked = 0 AND expires > ? ORDER BY created DESC LIMIT 1`)
 	extendExpiry = Domain.Query(`UPDATE access_grant SET expires = ? WHERE id = ? AND expires BETWEEN ? AND ?`)
 	updateIssuer = Domain.Query(`UPDATE access_grant SET account = ?, device = '', issuer_name = '', issued = ?, revision = ? WHERE id = ? AND revoked = 0`)

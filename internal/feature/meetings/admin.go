@@ -148,6 +148,7 @@ func (a *Admin) StreamToken(ctx context.Context, room string, g admin.StreamGran
 	out := admin.IssuedStream{Issued: admin.Issued{Token: text, ExpiresAt: expires.UTC()}, URL: a.url + "/whip/" + canonical}
 	if g.Watch {
 		out.URL = a.url + "/whep/" + id.FormatReference(canonical)
+		out.Link = a.url + "/watch/" + id.FormatReference(canonical) + "#" + text
 	}
 	return out, describeTokenError(err)
 }

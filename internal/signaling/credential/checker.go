@@ -14,7 +14,9 @@ import (
 type Grants interface {
 	Issue(ctx context.Context, g grant.Grant) (grant.Lineage, time.Time)
 	Check(ctx context.Context, l grant.Lineage) error
-	// RevokeRoom removes a room's tokens, except one, from the lists of valid grants.
+	// LookUp returns a stored grant, or grant.Revoked if there is none. It does not check the issuer.
+	LookUp(ctx context.Context, id string) (grant.Grant, error)
+	// RevokeRoom removes a room's tokens, except one, from the lists of valid grants, and revokes its stream keys.
 	RevokeRoom(ctx context.Context, room, except string) error
 	// GetRevision returns a number that changes after RevokeRoom on any node.
 	GetRevision() int64

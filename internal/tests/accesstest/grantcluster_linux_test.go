@@ -29,7 +29,7 @@ type grantCaller struct {
 }
 
 // grantReply has the members of all responses that carry a credential.
-type grantReply struct{ ID, Token, HostToken, Secret, Room, Code, Grant, ExpiresAt, Path string }
+type grantReply struct{ ID, Token, HostToken, Secret, Key, Room, Code, Grant, ExpiresAt, Path string }
 
 func (c grantCaller) withBearer(bearer string) grantCaller {
 	c.bearer = bearer

@@ -165,6 +165,11 @@ func issueStreamToken(use, protocol string) func(grantScenario) issuedCredential
 	}
 }
 
+func issueStreamKey(s grantScenario) issuedCredential {
+	room := s.startMeeting("", false).room
+	return presentByOffer(s, "whip", room, s.near.admin.withBearer(s.parent.Token).create("/stream-keys", `{"name":"Studio","room":%q}`, room).Key)
+}
+
 func mintApplicationKey(s grantScenario) string {
 	key := s.near.admin.withAccount(s.user).create("/application-keys", `{"application":%q}`, s.name)
 	return key.ID + "." + key.Secret

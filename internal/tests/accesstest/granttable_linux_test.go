@@ -40,6 +40,7 @@ var grantTable = []grantRow{
 	{grant.ViewerToken, "host", "wiped revoked signed-out all-signed-out links-reset meeting-ended", issueHostsViewerToken},
 	{grant.ViewerToken, "named token", "wiped revoked demoted parent-revoked links-reset", issueStreamToken("watch", "whep")},
 	{grant.IngestToken, "named token", "wiped revoked demoted parent-revoked links-reset", issueStreamToken("publish", "whip")},
+	{grant.StreamKey, "named token", "wiped revoked demoted parent-revoked links-reset", issueStreamKey},
 	{grant.ApplicationKey, "account", "wiped revoked demoted", issueApplicationKey},
 	{grant.ApplicationToken, "key", "wiped revoked demoted", issueApplicationToken},
 	{grant.ApplicationWebhook, "key", "wiped revoked demoted", issueApplicationWebhook},

@@ -56,6 +56,14 @@ func TestRTMPEncoderPlays(t *testing.T) {
 		must.Succeed(t, meeting.AdmitTelephones(t.Context(), host.Client, knock))
 		r.awaitMedia(host, false)
 	})
+	t.Run("off and locked, with a stream key", func(t *testing.T) {
+		var host *receiver
+		r := startEncoder(t, a, address, "off", func(r *encoderRoom) {
+			host, r.Token = r.join(r.HostToken, meeting.E2EEPreferred), createStreamKey(t, a, r.Room).Key
+			must.Succeed(t, host.SetDoor(t.Context(), wire.Door{Lobby: true, Locked: true}))
+		})
+		r.awaitMedia(host, false)
+	})
 	t.Run("preferred, admitted by a host without encryption", func(t *testing.T) {
 		r := startEncoder(t, a, address, "preferred", nil)
 		host := r.join(r.HostToken, "")
@@ -83,6 +91,12 @@ func TestRTMPEncoderPlays(t *testing.T) {
 		r.setPolicy("preferred")
 		r.awaitMedia(host, true)
 	})
+	t.Run("encrypted, with a stream key", func(t *testing.T) {
+		r := startEncoder(t, a, address, "preferred", func(r *encoderRoom) { r.Token = createStreamKey(t, a, r.Room).Key })
+		host := r.join(r.HostToken, meeting.E2EEPreferred)
+		must.Succeed(t, meeting.AdmitTelephones(t.Context(), host.Client, r.awaitKnock(host)))
+		r.awaitMedia(host, true)
+	})
 	t.Run("required, after the host has left", func(t *testing.T) {
 		r := startEncoder(t, a, address, "required", nil)
 		host, guest := r.join(r.HostToken, meeting.E2EERequired), r.join("", meeting.E2EERequired)
@@ -98,6 +112,7 @@ const encoderName = "Studio"
 // encoderRoom is a room into which ffmpeg publishes.
 type encoderRoom struct {
 	Room, HostToken string
+	Token           string // of the encoder
 
 	t         *testing.T
 	appliance *appliancelab.Appliance
@@ -107,14 +122,13 @@ type encoderRoom struct {
 // startEncoder opens a room, calls prepare unless it is nil, and starts ffmpeg.
 func startEncoder(t *testing.T, a *appliancelab.Appliance, address, policy string, prepare func(*encoderRoom)) *encoderRoom {
 	r := &encoderRoom{t: t, appliance: a}
-	var issued struct{ Token string }
 	must.Succeed(t, json.Unmarshal([]byte(a.ExpectCtl(t, 0, "", "--json", "conferences", "open", "--encryption", policy)), r))
-	must.Succeed(t, json.Unmarshal([]byte(a.ExpectCtl(t, 0, "", "--json", "whip", "token", r.Room, "--name", encoderName)), &issued))
+	must.Succeed(t, json.Unmarshal([]byte(a.ExpectCtl(t, 0, "", "--json", "whip", "token", r.Room, "--name", encoderName)), r))
 	if prepare != nil {
 		prepare(r)
 	}
 	args := strings.Fields("-nostdin -v warning -re -f lavfi -i testsrc=size=160x90:rate=15 -f lavfi -i sine -c:v libx264 -preset ultrafast -pix_fmt yuv420p -g 15 -c:a aac -f flv")
-	r.encoder = lab.StartProcess(t, nil, exec.Command("ffmpeg", append(args, "rtmp://"+address+"/"+r.Room+"/"+issued.Token)...))
+	r.encoder = lab.StartProcess(t, nil, exec.Command("ffmpeg", append(args, "rtmp://"+address+"/"+r.Room+"/"+r.Token)...))
 	return r
 }
 

@@ -1,7 +1,7 @@
 // Package broadcast selects the tracks that the viewers of a room receive: one video track and the
 // audio that belongs to it.
 //
-// A live WHIP stream takes precedence, the newest first, so that viewers follow a publisher that
+// A live encoder takes precedence, the newest first, so that viewers follow a publisher that
 // reconnects. Otherwise viewers get all audio of the main room and the first of these videos:
 //   - the screen share of the participant who joined last,
 //   - the camera of the last active speaker,
@@ -23,7 +23,7 @@ import (
 type Publisher struct {
 	ID     string
 	Host   bool
-	Stream bool // publishes over WHIP
+	Stream bool // an encoder without end-to-end encryption
 	Tracks []*wire.Track
 }
 

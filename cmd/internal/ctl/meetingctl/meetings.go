@@ -21,7 +21,7 @@ type Conferences struct {
 	Get   conferencesGet   `cmd:"" help:"Show a meeting and its participants."`
 	Close conferencesClose `cmd:"" help:"End a meeting for all participants and invalidate its link."`
 
-	ResetLinks conferencesResetLinks `cmd:"" help:"End all host, join, rejoin, viewer and ingest tokens of a room, and print a new host token. The meeting link and code stay."`
+	ResetLinks conferencesResetLinks `cmd:"" help:"End all host, join, rejoin, viewer and ingest tokens and the stream keys of a room, and print a new host token. The meeting link and code stay."`
 }
 
 // Participants is `sotto ctl participants`.

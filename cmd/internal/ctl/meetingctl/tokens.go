@@ -59,6 +59,9 @@ func (v whipToken) Run(c *ctl.Client) error {
 	body := map[string]any{"use": use, "name": v.Name, "lifetimeSeconds": int(v.Lifetime.Seconds())}
 	return c.Call(http.MethodPost, v.path("stream-tokens"), body, &out, func(w io.Writer) {
 		fmt.Fprintf(w, "url\t%s\ntoken\t%s\n", out.URL, out.Token)
+		if out.Link != "" {
+			fmt.Fprintf(w, "link\t%s\n", out.Link)
+		}
 		fmt.Fprintf(w, "expires\t%s\n", out.ExpiresAt.Local().Format(time.DateTime))
 	})
 }

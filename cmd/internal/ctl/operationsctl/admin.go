@@ -23,6 +23,7 @@ type Commands struct {
 		Roles  adminTokensRoles  `cmd:"" help:"List the roles and their permissions."`
 	} `cmd:"" help:"Manage named admin tokens, which have roles and expire."`
 	ApplicationKeys applicationKeys `cmd:"" help:"Manage the API keys with which applications create rooms and sign join tokens."`
+	StreamKeys      streamKeys      `cmd:"" help:"Manage the stream keys with which encoders publish over RTMP or WHIP."`
 
 	Settings settingsCommands `cmd:"" help:"Show and change the settings that the console stores."`
 

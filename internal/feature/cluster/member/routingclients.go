@@ -12,6 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
+	"github.com/sotto-edge/sotto/internal/signaling/streamkey"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/whip"
@@ -189,11 +190,16 @@ func (r *Routing) findStreamTarget(req *http.Request) (t proxy.Target, ok bool) 
 	if len(segments) < 3 || req.Method == http.MethodOptions {
 		return t, false
 	}
+	isOffer := len(segments) == 3 && req.Method == http.MethodPost
 	parse, verify := r.cfg.RoomIDs.Parse, r.cfg.Tokens.Ingest
 	if segments[1] == "whep" {
 		parse, verify = r.cfg.RoomIDs.Resolve, r.cfg.Tokens.View
+	} else if key := readCredentials(req); streamkey.IsKey(key) {
+		t.Room, ok = r.cfg.RoomIDs.Resolve(segments[2])
+		t.Place = isOffer && streamkey.MatchesRoom(r.cfg.Tokens.Signer, key, t.Room)
+		return t, ok
 	}
-	if t.Room, ok = parse(segments[2]); ok && len(segments) == 3 && req.Method == http.MethodPost {
+	if t.Room, ok = parse(segments[2]); ok && isOffer {
 		_, err := verify(req.Context(), readCredentials(req), t.Room)
 		t.Place = err == nil
 	}

@@ -29,7 +29,7 @@ const (
 var errDisconnected = errors.New("the encoder has disconnected")
 
 func isOrderly(cause error) bool {
-	return slices.ContainsFunc([]error{errDisconnected, context.Canceled, client.ErrRemoved, client.ErrEnded, client.ErrTurnedAway},
+	return slices.ContainsFunc([]error{errDisconnected, context.Canceled, client.ErrRemoved, client.ErrEnded, client.ErrTurnedAway, client.ErrTakenOver},
 		func(orderly error) bool { return errors.Is(cause, orderly) })
 }
 
@@ -57,6 +57,11 @@ func (e *encoder) isAdmitted() bool {
 	default:
 		return false
 	}
+}
+
+// replaces reports whether another encoder has the same stream key.
+func (e *encoder) replaces(other *encoder) bool {
+	return other != e && e.KeyID != "" && other.KeyID == e.KeyID
 }
 
 func (e *encoder) hasSession(s whiprelay.Session) bool {

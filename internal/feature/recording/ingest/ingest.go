@@ -21,6 +21,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
@@ -129,24 +130,36 @@ func (s *Server) noteRefusal(protocol string, reason error) {
 	}
 }
 
-// countEncoders returns the number of admitted encoders, and of those that wait in a room. It is
-// called with s.mu held.
-func (s *Server) countEncoders(room string) (admitted, waitingInRoom int) {
-	for _, e := range s.encoders {
-		if e.isAdmitted() {
+// countEncoders returns the number of admitted encoders, and of those that wait in e's room, without
+// those that e replaces. It is called with s.mu held.
+func (s *Server) countEncoders(e *encoder) (admitted, waitingInRoom int) {
+	for _, other := range s.encoders {
+		switch {
+		case e.replaces(other):
+		case other.isAdmitted():
 			admitted++
-		} else if e.Ticket.Room == room {
+		case other.Ticket.Room == e.Ticket.Room:
 			waitingInRoom++
 		}
 	}
 	return admitted, waitingInRoom
 }
 
+// endReplaced ends the earlier encoders with e's stream key. One that is publishing continues until e
+// is admitted. It is called with s.mu held.
+func (s *Server) endReplaced(e *encoder) {
+	for _, other := range s.encoders[:slices.Index(s.encoders, e)] {
+		if e.replaces(other) && (e.isAdmitted() || !other.isAdmitted()) {
+			other.end(client.ErrTakenOver)
+		}
+	}
+}
+
 // add lets an encoder wait for a host. The caller must call remove.
 func (s *Server) add(e *encoder) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch admitted, waitingInRoom := s.countEncoders(e.Ticket.Room); {
+	switch admitted, waitingInRoom := s.countEncoders(e); {
 	case s.ctx.Err() != nil:
 		return errors.New("the streaming connector is stopping")
 	case admitted >= s.cfg.MaxEncoders:
@@ -159,6 +172,7 @@ func (s *Server) add(e *encoder) error {
 	e.server, e.cfg, e.admitted = s, &s.cfg, make(chan struct{})
 	e.ctx, e.end = context.WithCancelCause(s.ctx)
 	s.encoders = append(s.encoders, e)
+	s.endReplaced(e)
 	s.running.Add(1)
 	return nil
 }
@@ -167,10 +181,11 @@ func (s *Server) add(e *encoder) error {
 func (s *Server) admit(e *encoder) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if admitted, _ := s.countEncoders(e.Ticket.Room); admitted >= s.cfg.MaxEncoders {
+	if admitted, _ := s.countEncoders(e); admitted >= s.cfg.MaxEncoders {
 		return errFull
 	}
 	close(e.admitted)
+	s.endReplaced(e)
 	return nil
 }
 

@@ -187,7 +187,7 @@ func (r *rtmpServer) negotiateTLS(conn bufferedConn) (net.Conn, error) {
 func parseStreamURL(u *url.URL) (streamlink.Credentials, error) {
 	segments := strings.FieldsFunc(u.Path, func(r rune) bool { return r == '/' })
 	if len(segments) != 2 {
-		return streamlink.Credentials{}, errors.New("the server URL must end in the room ID, and the stream key must be a publish token")
+		return streamlink.Credentials{}, errors.New("the URL must have the form rtmp://HOST/ROOM/KEY; `sotto ctl stream-keys create` prints the server and the key")
 	}
 	return streamlink.Credentials{Room: segments[0], Token: segments[1], Name: u.Query().Get("name")}, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/internal/signaling/streamkey"
 	"github.com/sotto-edge/sotto/internal/signaling/streamtoken"
 	"github.com/sotto-edge/sotto/internal/signaling/whiprelay"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -29,26 +30,41 @@ type Encoders struct {
 	tokens     *signaling.Tokens
 	checker    credential.Checker
 	rooms      signaling.Directory
+	roomIDs    *id.Rooms
 }
 
 // ServeEncoders answers the connectors' requests for tickets.
-func ServeEncoders(m *Manager, rooms signaling.Directory) *Encoders {
-	e := &Encoders{connectors: m.Connectors, tokens: m.cfg.Tokens, checker: m.cfg.Credentials, rooms: rooms}
+func ServeEncoders(m *Manager, rooms signaling.Directory, roomIDs *id.Rooms) *Encoders {
+	e := &Encoders{connectors: m.Connectors, tokens: m.cfg.Tokens, checker: m.cfg.Credentials, rooms: rooms, roomIDs: roomIDs}
 	m.Hub.Handle(streamlink.EncoderPath, rpc.NewHandler(streamlink.NewServer(), e.authorize))
 	return e
 }
 
 func (e *Encoders) authorize(ctx context.Context, c streamlink.Credentials) (streamlink.Encoder, error) {
+	if room, ok := e.roomIDs.Resolve(c.Room); ok && streamkey.IsKey(c.Token) {
+		c.Room = room
+	}
 	room, err := e.rooms.Lookup(ctx, c.Room)
 	if err != nil {
 		return streamlink.Encoder{}, err
 	}
-	p, err := e.tokens.Ingest(ctx, c.Token, room)
+	presented, name, err := e.verifyBearer(ctx, c.Token, room)
 	if err != nil {
 		return streamlink.Encoder{}, err
 	}
-	presented := credential.FromClaims(credential.ReadClaims(e.tokens.Signer, c.Token, token.Ingest, token.Host, token.Join))
-	return e.issueTicket(ctx, presented, c.Token, room, cmp.Or(strings.TrimSpace(p.Name), strings.TrimSpace(e2eeformat.SanitizeName(c.Name)), "Live"))
+	return e.issueTicket(ctx, presented, c.Token, room, cmp.Or(strings.TrimSpace(name), strings.TrimSpace(e2eeformat.SanitizeName(c.Name)), "Live"))
+}
+
+// verifyBearer returns the credential and the display name of a stream key or token.
+func (e *Encoders) verifyBearer(ctx context.Context, bearer, room string) (credential.Credential, string, error) {
+	if streamkey.IsKey(bearer) {
+		return streamkey.Verify(ctx, e.tokens.Signer, e.checker.Grants, bearer, room)
+	}
+	p, err := e.tokens.Ingest(ctx, bearer, room)
+	if err != nil {
+		return credential.Credential{}, "", err
+	}
+	return credential.FromClaims(credential.ReadClaims(e.tokens.Signer, bearer, token.Ingest, token.Host, token.Join)), p.Name, nil
 }
 
 func (e *Encoders) issueTicket(ctx context.Context, c credential.Credential, bearer, room, name string) (streamlink.Encoder, error) {
@@ -65,7 +81,7 @@ func (e *Encoders) issueTicket(ctx context.Context, c credential.Credential, bea
 		return streamlink.Encoder{}, err
 	}
 	text, err := streamtoken.Issue(e.tokens.Signer, job)
-	return streamlink.Encoder{Ticket: streamlink.Ticket{Room: room, Token: text}, Name: name}, err
+	return streamlink.Encoder{Ticket: streamlink.Ticket{Room: room, Token: text}, Name: name, KeyID: streamkey.FindGrantID(c)}, err
 }
 
 func (e *Encoders) listConnectors(ctx context.Context) []streamlink.Connector {

@@ -21,6 +21,7 @@ type Encoder struct {
 	Ticket Ticket `json:"ticket"`
 	Name   string `json:"name"`
 	Screen bool   `json:"screen,omitempty"` // its video is a screen share
+	KeyID  string `json:"keyId,omitempty"`  // grant ID of its stream key, if it has one
 }
 
 // Publish is the offer of a WHIP encoder.

@@ -27,6 +27,7 @@ interface Sections {
   'appliance/nodes': typeof import('./en/console/appliance/nodes');
   'appliance/recordings': typeof import('./en/console/appliance/recordings');
   'appliance/setup': typeof import('./en/console/appliance/setup');
+  'appliance/streamkeys': typeof import('./en/console/appliance/streamkeys');
   'appliance/tokens': typeof import('./en/console/appliance/tokens');
   'appliance/turn': typeof import('./en/console/appliance/turn');
   'appliance/unreachable': typeof import('./en/console/appliance/unreachable');

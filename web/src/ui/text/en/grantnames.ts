@@ -6,6 +6,7 @@ export default {
   'kind.host-token': 'Host link',
   'kind.viewer-token': 'Viewer link',
   'kind.ingest-token': 'Encoder token',
+  'kind.stream-key': 'Stream key',
   'kind.cluster-token': 'Cluster join token',
   'kind.application-key': 'Application key',
   'kind.application-webhook': 'Application webhook',

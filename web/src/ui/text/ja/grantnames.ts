@@ -6,6 +6,7 @@ export default {
   'kind.host-token': '主催者用リンク',
   'kind.viewer-token': '視聴用リンク',
   'kind.ingest-token': 'エンコーダー用トークン',
+  'kind.stream-key': 'ストリームキー',
   'kind.cluster-token': 'クラスター参加トークン',
   'kind.application-key': 'アプリケーションキー',
   'kind.application-webhook': 'アプリケーションの Webhook',

@@ -1,0 +1,47 @@
+package signaling
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+
+	"github.com/sotto-edge/sotto/internal/signaling/streamkey"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// verifyPublisher is Streams.Ingest that also accepts the appliance's stream keys.
+func (c *Config) verifyPublisher(ctx context.Context, bearer, room string) (p Principal, err error) {
+	tokens := findTokens(c.Streams)
+	if tokens == nil || !streamkey.IsKey(bearer) {
+		return c.Streams.Ingest(ctx, bearer, room)
+	}
+	if p.credential, p.Name, err = streamkey.Verify(ctx, tokens.Signer, c.findGrants(), bearer, room); err != nil {
+		return p, err
+	}
+	p.Room, p.Role, p.ID, p.admitted = room, wire.RoleParticipant, p.findStreamKey(), true
+	return p, nil
+}
+
+// findStreamKey returns the grant ID of an encoder's stream key, or "".
+func (p Principal) findStreamKey() string { return streamkey.FindGrantID(p.credential) }
+
+// replaceEncoders ends the sessions that joined earlier with the same stream key, over either protocol.
+// An encoder that has crashed or lost its network leaves one behind. It takes the room's lock.
+func replaceEncoders(sess *Session) {
+	r := sess.room
+	var replaced []*Session
+	r.mu.Lock()
+	// A connector that rejoins may be carrying the stale connection itself.
+	if key := sess.principal.findStreamKey(); key != "" && !sess.principal.rejoined {
+		for _, earlier := range r.seated[:max(slices.Index(r.seated, sess), 0)] {
+			if earlier.principal.findStreamKey() == key {
+				replaced = append(replaced, earlier)
+			}
+		}
+	}
+	r.mu.Unlock()
+	for _, earlier := range replaced {
+		r.log.Info("signaling: encoder replaced by another with its stream key", slog.String("room", r.id), slog.String("participant", string(earlier.participant)))
+		earlier.end(ending{reason: wire.LeftLeave, code: wire.CloseTakenOver, text: "replaced by another session"})
+	}
+}
