@@ -92,6 +92,7 @@ func receiveStream(conn net.Conn, stream *gortmplib.ServerConn, e *encoder) (err
 	}
 	e.tracks.Go(e.attend)
 	demuxer := &flvDemuxer{encoder: e, ffmpeg: ffmpeg}
+	_ = conn.SetDeadline(time.Now().Add(silenceTimeout)) // on a busy machine, finding ffmpeg outlasts the handshake's
 	for err = stream.AcceptAction(); err == nil; {
 		_ = conn.SetDeadline(time.Now().Add(silenceTimeout)) // on a closed connection, Read fails too
 		message, failure := stream.Read()
