@@ -1,5 +1,5 @@
 // @ts-check
-// Row C7: ffmpeg feeds a room with a stream key and no host, and viewers who stay see it again after each restart.
+// ffmpeg feeds a room with a stream key and no host, and viewers who stay see it again after each restart.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { dirname, join } from 'node:path'
@@ -77,6 +77,7 @@ const cases = [
   { program: 'sotto-edge', config: '', protocol: 'whip', switches: [] },
 ]
 
+// Row C7.
 test('viewers who stay see an unattended encoder again after each restart', { skip: needsTool('ffmpeg8') }, async (parent) => {
   for (const { program, config, protocol, switches } of cases) {
     await parent.test(`${protocol} to ${program}`, { timeout }, async (t) => {
@@ -86,7 +87,7 @@ test('viewers who stay see an unattended encoder again after each restart', { sk
       /** @type {(...args: string[]) => Promise<StreamKey>} */
       const createKey = async (...args) => JSON.parse(await lab.run('ctl', '--json', 'stream-keys', 'create', 'Studio', ...args))
       /** @type {(url: string) => Promise<Page>} */
-      const openPage = async (url) => (await lab.browser.person('Viewer', url, {})).page
+      const openPage = async (url) => (await lab.browser.person('Viewer', url, { prepare: undefined })).page
       /** @type {() => Promise<{ name: string }[]>} */
       const listRoster = async () => (await server.get(`/admin/v1/conferences/${key.room}/participants`)).participants
       const countEncoders = async () => (await listRoster()).filter(({ name }) => name === 'Studio').length
