@@ -195,10 +195,10 @@ func (s *Server) route(m *stun.Message, raw []byte, r *request, held *allocation
 		if held != nil {
 			to = held.inner
 		}
-		if r.mobile || r.bothFamilies {
+		if synthetic := r.mobile || s.hasOrphan(r.key); synthetic || r.bothFamilies {
 			up := s.makeUp(r.key)
 			second = up.second
-			if held == nil && r.mobile {
+			if held == nil && synthetic {
 				to = up.first
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"net"
 	"net/netip"
 	"runtime"
-	"sync"
 
 	"github.com/sotto-edge/sotto/internal/stun"
 	"github.com/sotto-edge/sotto/internal/system/offheap"
@@ -36,44 +35,25 @@ func (a *allocation) sendLarge(frame []byte, dontFragment bool) {
 	a.rel.peers.relay(payload, netip.AddrPortFrom(to.Addr().Unmap(), to.Port()), dontFragment)
 }
 
-// awaiter is a socket that can wait for a datagram without a buffer, as those of the batch engine do.
-type awaiter interface{ AwaitDatagram() }
-
-var readBuffers = sync.Pool{New: func() any { return new([maxDatagram]byte) }}
-
 // readFitting reads the next datagram that fits b, and delivers larger ones to the client itself.
-func (p *peers) readFitting(b []byte) (n int, from net.Addr, err error) {
-	for from == nil && err == nil {
-		if socket, ok := p.PacketConn.(awaiter); ok {
-			socket.AwaitDatagram()
-			buffer := readBuffers.Get().(*[maxDatagram]byte)
-			n, from, err = p.readDatagram(b, buffer[:])
-			readBuffers.Put(buffer)
-			continue
+func (p *peers) readFitting(b []byte) (int, net.Addr, error) {
+	if p.buffer == nil {
+		p.buffer = offheap.Bytes(p, maxDatagram) // only the pages that datagrams reach take memory
+	}
+	for {
+		n, from, err := p.PacketConn.ReadFrom(p.buffer)
+		if err != nil {
+			return 0, nil, err
 		}
-		if p.buffer == nil {
-			p.buffer = offheap.Bytes(p, maxDatagram) // only the pages that datagrams reach take memory
+		sender := addrPort(from)
+		if peer := p.translateSource(sender); peer != sender {
+			from = net.UDPAddrFromAddrPort(peer)
 		}
-		n, from, err = p.readDatagram(b, p.buffer)
-		runtime.KeepAlive(p) // the owner of the buffer
+		if n <= len(b) {
+			n = copy(b, p.buffer[:n])
+			runtime.KeepAlive(p) // the owner of the buffer
+			return n, from, nil
+		}
+		p.deliver(addrPort(from), p.buffer[:n])
 	}
-	return n, from, err
-}
-
-// readDatagram reads into buffer and copies to b. It returns no address if it has delivered the datagram itself.
-func (p *peers) readDatagram(b, buffer []byte) (int, net.Addr, error) {
-	n, from, err := p.PacketConn.ReadFrom(buffer)
-	if err != nil {
-		return 0, nil, err
-	}
-	sender := addrPort(from)
-	peer := p.translateSource(sender)
-	if n > len(b) {
-		p.deliver(peer, buffer[:n])
-		return 0, nil, nil
-	}
-	if peer != sender {
-		from = net.UDPAddrFromAddrPort(peer)
-	}
-	return copy(b, buffer[:n]), from, nil
 }

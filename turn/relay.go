@@ -173,6 +173,7 @@ type relayed struct {
 
 	dontFragment bool        // nothing goes out in fragments
 	whole        atomic.Bool // the next packet does not
+	readerless   bool        // see replaceReader
 	once         sync.Once
 	released     atomic.Bool   // by the library
 	free         chan struct{} // closed when the library has forgotten it
@@ -215,6 +216,9 @@ func (r *relayed) release() {
 			r.server.keeper.tell(wish{socket: r.under}) // behind its flows
 		}
 	})
+	if a := r.alloc.Load(); a != nil {
+		r.server.removeOrphan(a)
+	}
 	close(r.free)
 }
 
@@ -319,6 +323,9 @@ const patience = 16
 
 // ReadFrom waits for a packet of a permitted peer.
 func (p *peers) ReadFrom(b []byte) (int, net.Addr, error) {
+	if p.readerless {
+		runtime.Goexit()
+	}
 	for failed := 0; ; {
 		n, from, err := p.readFitting(b)
 		if err != nil {

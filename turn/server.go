@@ -46,6 +46,7 @@ type Server struct {
 	drawn  uint64
 
 	reserved map[netip.AddrPort]*reservation
+	orphans  map[key]*allocation // ended, but still in pion/turn
 
 	closing chan struct{}
 	once    sync.Once
@@ -64,6 +65,7 @@ func New(cfg Config) (*Server, error) {
 		network: newNetwork(Addresses{Relay4: cfg.Relay4, Relay6: cfg.Relay6, Public4: cfg.Public4, Public6: cfg.Public6}),
 		pending: make(map[key]*request), instances: make(map[*instance]struct{}), conns: make(map[*stream]struct{}), madeUp: make(map[key]madeUp),
 		reserved: make(map[netip.AddrPort]*reservation),
+		orphans:  make(map[key]*allocation),
 		refusals: refusalLog{log: cfg.Log, limits: make(map[string]*refusalLimit)},
 		closing:  make(chan struct{}),
 	}
@@ -81,9 +83,12 @@ func New(cfg Config) (*Server, error) {
 
 // events keeps the table true to what the library does.
 func (s *Server) events() pion.EventHandler {
-	find := func(a net.Addr) *allocation {
-		if r := s.network.relays.find(toldBy(a)); r != nil {
-			return r.alloc.Load()
+	find := func(src, dst, at net.Addr) *allocation {
+		if r := s.network.relays.find(toldBy(at)); r != nil {
+			// The port of an orphan may belong to another allocation by now.
+			if a := r.alloc.Load(); a != nil && a.inner.client == addrPort(src) && a.inner.server == addrPort(dst) && a.inner.stream == toldBy(src).tcp {
+				return a
+			}
 		}
 		return nil
 	}
@@ -93,23 +98,23 @@ func (s *Server) events() pion.EventHandler {
 	}
 	return pion.EventHandler{
 		OnAllocationCreated: func(src, dst net.Addr, _, _, _ string, told net.Addr, _ int) { s.created(src, dst, told) },
-		OnPermissionCreated: func(_, _ net.Addr, _, _, _ string, told net.Addr, peer net.IP) {
-			if a := find(told); a != nil {
+		OnPermissionCreated: func(src, dst net.Addr, _, _, _ string, told net.Addr, peer net.IP) {
+			if a := find(src, dst, told); a != nil {
 				a.permit(addr(peer))
 			}
 		},
-		OnPermissionDeleted: func(_, _ net.Addr, _, _, _ string, told net.Addr, peer net.IP) {
-			if a := find(told); a != nil {
+		OnPermissionDeleted: func(src, dst net.Addr, _, _, _ string, told net.Addr, peer net.IP) {
+			if a := find(src, dst, told); a != nil {
 				a.forbid(addr(peer))
 			}
 		},
-		OnChannelCreated: func(_, _ net.Addr, _, _, _ string, told, peer net.Addr, number uint16) {
-			if a := find(told); a != nil {
+		OnChannelCreated: func(src, dst net.Addr, _, _, _ string, told, peer net.Addr, number uint16) {
+			if a := find(src, dst, told); a != nil {
 				a.bind(number, addrPort(peer))
 			}
 		},
-		OnChannelDeleted: func(_, _ net.Addr, _, _, _ string, told, _ net.Addr, number uint16) {
-			if a := find(told); a != nil {
+		OnChannelDeleted: func(src, dst net.Addr, _, _, _ string, told, _ net.Addr, number uint16) {
+			if a := find(src, dst, told); a != nil {
 				a.unbind(number)
 			}
 		},
@@ -138,6 +143,9 @@ func (s *Server) created(src, dst, at net.Addr) {
 		dontFragment(rel.under, rel.local.Addr(), true)
 	}
 	rel.tx = r.tx
+	if r.transport == UDP && k == r.key && !r.reserves { // others are ended through their reader
+		rel.replaceReader()
+	}
 	rel.alloc.Store(a)
 	s.table.put(a)
 	s.keeper.wake()
@@ -197,8 +205,13 @@ func (s *Server) Allocations() []Allocation {
 func (s *Server) End(id string) bool {
 	for _, a := range s.table.all() {
 		if a.id == id {
-			a.rel.shut()
 			s.counters.ended.Add(1)
+			if a.rel.readerless {
+				s.addOrphan(a)
+				a.rel.shut()
+				return true
+			}
+			a.rel.shut()
 			select { // its client may make another at once: the library has forgotten this one, which it does as soon as its socket is closed
 			case <-a.rel.free:
 			case <-s.closing:

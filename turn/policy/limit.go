@@ -99,9 +99,7 @@ func (s *Strangers) bucketOf(a netip.Addr, now time.Time) *Bucket {
 	s.mu.Lock()
 	b := s.by[a]
 	if b == nil {
-		if len(s.by) >= s.most {
-			s.sweep(now)
-		}
+		s.sweep(now)
 		if len(s.by) >= s.most {
 			b = s.rest
 		} else {

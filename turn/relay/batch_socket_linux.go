@@ -301,11 +301,14 @@ func (p *Peers) ReadFrom(b []byte) (int, net.Addr, error) {
 	return n, net.UDPAddrFromAddrPort(from), nil
 }
 
-// AwaitDatagram returns when ReadFrom would not block, so that an idle reader needs no buffer.
-func (p *Peers) AwaitDatagram() {
+// SetHandler replaces ReadFrom. The handler gets the datagrams in order, on a goroutine that exists
+// only while there are any, and must not keep b.
+func (p *Peers) SetHandler(handle func(from netip.AddrPort, b []byte)) {
+	drain := func() { p.box.drainQueue(handle) }
 	p.box.mu.Lock()
 	defer p.box.mu.Unlock()
-	p.box.awaitDatagram()
+	p.box.startDrain = func() { p.engine.running.Go(drain) }
+	p.box.notifyReader()
 }
 
 // WriteTo sends a datagram.

@@ -26,6 +26,9 @@ type mailbox struct {
 	some   sync.Cond
 	queue  []*letter
 	closed bool
+
+	startDrain func() // nil: a reader calls get
+	draining   bool
 }
 
 func (m *mailbox) open(most int) {
@@ -44,14 +47,36 @@ func (m *mailbox) put(from netip.AddrPort, data []byte, count *atomic.Uint64) bo
 	l := letters.Get().(*letter)
 	l.from, l.data = from, append(l.data[:0], data...)
 	m.queue = append(m.queue, l)
-	m.some.Signal()
+	m.notifyReader()
 	return true
 }
 
-// awaitDatagram is called with the lock.
-func (m *mailbox) awaitDatagram() {
-	for len(m.queue) == 0 && !m.closed {
-		m.some.Wait()
+// notifyReader is called with the lock.
+func (m *mailbox) notifyReader() {
+	if m.startDrain == nil {
+		m.some.Signal()
+	} else if !m.draining && len(m.queue) > 0 {
+		m.draining = true
+		m.startDrain()
+	}
+}
+
+// drainQueue passes datagrams to a handler until none is left.
+func (m *mailbox) drainQueue(handle func(from netip.AddrPort, b []byte)) {
+	for {
+		m.mu.Lock()
+		queue := m.queue
+		m.queue, m.draining = nil, len(queue) > 0
+		m.mu.Unlock()
+		if len(queue) == 0 {
+			return
+		}
+		for _, l := range queue {
+			handle(l.from, l.data)
+			if cap(l.data) == letterSize {
+				letters.Put(l)
+			}
+		}
 	}
 }
 
@@ -59,7 +84,9 @@ func (m *mailbox) awaitDatagram() {
 func (m *mailbox) get(b []byte) (int, netip.AddrPort, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.awaitDatagram()
+	for len(m.queue) == 0 && !m.closed {
+		m.some.Wait()
+	}
 	if m.closed {
 		return 0, netip.AddrPort{}, net.ErrClosed
 	}
