@@ -86,7 +86,7 @@ func TestPage(t *testing.T) {
 	if err != nil || bytes.Count(text, []byte("<svg")) != 2 || !bytes.Contains(text, []byte("down 1200 B bursts v6")) || bytes.Contains(text, []byte("NaN")) {
 		t.Errorf("page of %d bytes, %v", len(text), err)
 	}
-	if table := r.Text(); !strings.Contains(table, "4.00 ×0.50") || strings.Count(table, "\n") != 7 {
+	if table := r.Text(); !strings.Contains(table, "4.00 ×0.50") || strings.Count(table, "\n") != 9 {
 		t.Errorf("table:\n%s", table)
 	}
 	if err := report.Save(filepath.Join(t.TempDir(), "none", "r.html"), r.Page()); err == nil {

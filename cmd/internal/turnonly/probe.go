@@ -17,7 +17,6 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/turn/probe"
-	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"
 )
 
@@ -111,7 +110,7 @@ func findPort(settings config.TURN, t probe.Target) uint16 {
 	switch {
 	case !settings.Serves(string(t.Transport)):
 		return 0
-	case t.Transport == turn.TLS && settings.DetectTLS:
+	case t.Transport == probe.TLS && settings.DetectTLS:
 		listen = cmp.Or(settings.TLSListen, listen)
 	case t.IsSecure():
 		listen = settings.TLSListen

@@ -15,7 +15,6 @@ import (
 	"github.com/pion/dtls/v3"
 
 	"github.com/sotto-edge/sotto/internal/stun"
-	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"
 )
 
@@ -59,12 +58,12 @@ func dialRelay(cfg *Config, t Target, server netip.AddrPort) (*client, error) {
 	}
 	c := &client{cfg: cfg, conn: conn}
 	switch t.Transport {
-	case turn.TLS:
+	case TLS:
 		secure := tls.Client(conn, &tls.Config{ServerName: t.Host, RootCAs: cfg.Roots})
 		if c.conn, err = secure, secure.HandshakeContext(ctx); isTimeout(err) {
 			err = errNoHandshake
 		}
-	case turn.DTLS:
+	case DTLS:
 		var secure *dtls.Conn
 		secure, err = dtls.ClientWithOptions(connectedSocket{conn.(*net.UDPConn)}, conn.RemoteAddr(),
 			dtls.WithServerName(t.Host), dtls.WithRootCAs(cfg.Roots))

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/stun"
-	"github.com/sotto-edge/sotto/turn"
 )
 
 // Config configures Run.
@@ -61,7 +60,7 @@ func Run(cfg Config, t Target) []Result {
 		status, detail, err := p.testRelay()
 		switch {
 		case err == nil:
-		case t.Implied && t.Transport == turn.DTLS:
+		case t.Implied && t.Transport == DTLS:
 			status, detail = Warning, explainError(t, err)+" (browsers do not need DTLS)"
 		case hasNoRoute(err) && slices.ContainsFunc(results, func(r Result) bool { return r.Status != Failed }):
 			status, detail = Warning, explainError(t, err) // the resolver sorts such addresses last

@@ -6,8 +6,6 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
-
-	"github.com/sotto-edge/sotto/turn"
 )
 
 // The default ports (RFC 8656 §5).
@@ -16,20 +14,31 @@ const (
 	securePort = 5349
 )
 
+// Transport is how a client connects, as named in turn.disable_transports.
+type Transport string
+
+// The transports.
+const (
+	UDP  Transport = "udp"
+	TCP  Transport = "tcp"
+	TLS  Transport = "tls"
+	DTLS Transport = "dtls"
+)
+
 // Target is one transport of a relay.
 type Target struct {
 	Host      string
 	Port      uint16
-	Transport turn.Transport
+	Transport Transport
 	// Implied says that only the host was given, and the port and the transport are defaults.
 	Implied bool
 }
 
 // IsSecure reports whether the transport is TLS or DTLS.
-func (t Target) IsSecure() bool { return t.Transport == turn.TLS || t.Transport == turn.DTLS }
+func (t Target) IsSecure() bool { return t.Transport == TLS || t.Transport == DTLS }
 
 func (t Target) getNetwork() string {
-	if t.Transport == turn.TCP || t.Transport == turn.TLS {
+	if t.Transport == TCP || t.Transport == TLS {
 		return "tcp"
 	}
 	return "udp"
@@ -44,10 +53,10 @@ func ParseTargets(text string) ([]Target, error) {
 	if isURL = isURL && (scheme == "turn" || scheme == "turns"); !isURL {
 		scheme, address = "", rest
 	}
-	transports := map[string][]turn.Transport{
-		"?": {turn.UDP, turn.TCP}, "turn?": {turn.UDP}, "turns?": {turn.TLS},
-		"turn?transport=udp": {turn.UDP}, "turn?transport=tcp": {turn.TCP},
-		"turns?transport=udp": {turn.DTLS}, "turns?transport=tcp": {turn.TLS},
+	transports := map[string][]Transport{
+		"?": {UDP, TCP}, "turn?": {UDP}, "turns?": {TLS},
+		"turn?transport=udp": {UDP}, "turn?transport=tcp": {TCP},
+		"turns?transport=udp": {DTLS}, "turns?transport=tcp": {TLS},
 	}[scheme+"?"+query]
 
 	var port uint64
@@ -62,7 +71,7 @@ func ParseTargets(text string) ([]Target, error) {
 	}
 	implied := !isURL && port == 0
 	if implied {
-		transports = append(transports, turn.TLS, turn.DTLS)
+		transports = append(transports, TLS, DTLS)
 	}
 	var targets []Target
 	for _, transport := range transports {
