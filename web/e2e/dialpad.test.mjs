@@ -326,4 +326,10 @@ test('the dial pad reaches the emergency trunk although the policy allows no cou
   await hears(alice, phoneTone)
   assert.match(await ctl('calls'), /\+12025550101 +911 +mock/)
   await alice.click('hang-up')
+
+  await alice.page.check('.dial-pad [name=withhold]')
+  await checkScreen(alice, 'dialpad-withheld')
+  await dial(alice, '988')
+  const { id } = await until('the trunk has refused the call', async () => JSON.parse(await ctl('cdrs', '--json')).cdrs.find(({ to, trunk }) => to === '988' && trunk))
+  assert.match(await ctl('trace', id), /From: "Anonymous".*Privacy: id/s)
 })

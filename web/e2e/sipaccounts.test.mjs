@@ -110,6 +110,7 @@ test('a user gets an extension, and the console warns until emergency calls have
   await ui.review('sip-calling-narrow')
   await ui.press('submit')
   await ui.page.getByText('Emergency services cannot be reached').waitFor({ state: 'detached' })
+  await ui.see('.callout', 'No user has the emergency callback number')
   const { callByName, phonesDialOut } = await lab.admin('GET', '/admin/v1/sip/calling')
   assert.deepEqual({ callByName, phonesDialOut }, { callByName: true, phonesDialOut: true })
   await ui.open('sip-extensions')

@@ -267,7 +267,7 @@ func (p *process) describeGateway() gateway.Config {
 	cfg := gateway.Config{
 		Name: s.Name, Realm: s.Domain, DirectDial: s.DirectDial, Codecs: s.Codecs, Language: s.Language,
 		PromptDir: s.PromptDir, MaxCalls: s.MaxCalls, MediaTimeout: time.Duration(s.MediaTimeout) * time.Second, Logger: p.Log,
-		Autonomous: p.Site.AutonomyHours > 0,
+		Autonomous: p.Site.AutonomyHours > 0, ServersFile: filepath.Join(p.Dir, "known-servers.json"),
 		Network: gateway.Network{
 			Listen: s.Listen, ListenTLS: s.TLSListen, PublicAddress: public, Certificate: p.certificate,
 			MinRTPPort: uint16(s.FirstPort), MaxRTPPort: uint16(s.LastPort), ContactHost: s.ContactHost, Domain: s.Domain,

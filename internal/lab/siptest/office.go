@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/lab"
@@ -21,6 +22,7 @@ import (
 const (
 	GatewayName = "meet.example.test"
 	PBXName     = "pbx.example.test"
+	CarrierName = "carrier.example.test"
 	officeHost  = "192.168.7.10"
 )
 
@@ -33,6 +35,7 @@ type Office struct {
 	gatewayAddress string
 	lan            *netns.Machine
 	resolverFile   string
+	resolver       *lab.Process
 }
 
 var officeCount atomic.Int32
@@ -75,8 +78,10 @@ func StartOffice(t testing.TB) *Office {
 	run(router, iptables, "-A INPUT -i wan -p udp --dport 53 -j ACCEPT")
 	run(router, iptables, "-A INPUT -i wan -j DROP")
 
-	lab.StartProcess(t, router, exec.Command(dnsmasq, "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts", "--local=/#/",
-		"--host-record="+GatewayName+","+o.gatewayAddress, "--host-record="+PBXName+","+o.PublicAddress)).AwaitOutput(t, "started")
+	o.resolver = lab.StartProcess(t, router, exec.Command(dnsmasq, "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts", "--local=/#/",
+		"--host-record="+GatewayName+","+o.gatewayAddress, "--host-record="+PBXName+","+o.PublicAddress,
+		"--host-record="+CarrierName+","+CarrierAddress))
+	o.resolver.AwaitOutput(t, "started")
 	o.resolverFile = lab.WriteFile(t, "resolv.conf", "nameserver "+o.PublicAddress+"\n")
 	return o
 }
@@ -88,6 +93,16 @@ func (o *Office) StartGateway(t testing.TB, a *Appliance) *Gateway {
 	g.configure(t, a.describeServer(t), a.Certificate, fmt.Sprintf("domain = %q\n", GatewayName))
 	g.Start(t)
 	return g
+}
+
+// UseResolver gives a gateway the office's DNS server from its next start.
+func (o *Office) UseResolver(g *Gateway) { g.office = o }
+
+// SilenceResolver leaves all further DNS queries unanswered.
+func (o *Office) SilenceResolver(t testing.TB) {
+	t.Helper()
+	must.Succeed(t, syscall.Kill(o.resolver.PID(), syscall.SIGSTOP))
+	t.Cleanup(func() { must.Succeed(t, syscall.Kill(o.resolver.PID(), syscall.SIGCONT)) })
 }
 
 // useResolver gives a command the office's DNS server, in a mount namespace of its own.

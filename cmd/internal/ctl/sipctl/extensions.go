@@ -3,6 +3,7 @@ package sipctl
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/identityctl"
@@ -63,14 +64,36 @@ func (v sipExtensionsDelete) Run(c *client) error {
 
 // Run shows the rules for calls between people.
 func (sipCallingGet) Run(c *client) error {
-	return showSIP(c, func(w io.Writer, rules store.Calling) {
-		if printSettings(w, rules); len(rules.EmergencyTrunks) == 0 {
-			fmt.Fprintln(c.Stderr, "emergency services cannot be reached: set emergencyTrunks and emergencyCallback")
-		}
-	}, "calling")
+	if err := showSIP(c, printSettings[store.Calling], "calling"); err != nil {
+		return err
+	}
+	return warnAboutEmergencyCalls(c)
 }
 
 // Run changes the rules for calls between people.
 func (v sipCallingSet) Run(c *client) error {
-	return changeSettings(c, v.Settings, func(rules store.Calling) store.Calling { return rules }, "calling")
+	if err := changeSettings(c, v.Settings, func(rules store.Calling) store.Calling { return rules }, "calling"); err != nil {
+		return err
+	}
+	return warnAboutEmergencyCalls(c)
+}
+
+func warnAboutEmergencyCalls(c *client) error {
+	admin, err := c.ConnectAdmin()
+	if err != nil {
+		return err
+	}
+	var rules store.Calling
+	var list sipapi.ExtensionList
+	for name, reply := range map[string]any{"calling": &rules, "extensions": &list} {
+		if err := admin.Get("/admin/v1"+c.buildPath(nil, name), reply); err != nil {
+			return err
+		}
+	}
+	if len(rules.EmergencyTrunks) == 0 {
+		fmt.Fprintln(c.Stderr, "emergency services cannot be reached: set emergencyTrunks and emergencyCallback")
+	} else if !slices.ContainsFunc(list.Extensions, func(e store.Extension) bool { return e.Number == rules.EmergencyCallback && e.IsEnabled() }) {
+		fmt.Fprintf(c.Stderr, "no active user has the emergencyCallback %s: unless it is answered outside Sotto, make it the number of an extension\n", rules.EmergencyCallback)
+	}
+	return nil
 }

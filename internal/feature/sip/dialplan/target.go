@@ -127,8 +127,10 @@ func ParseExtension(input, region string) (string, error) {
 }
 
 // ParseEmergency returns the emergency number that was dialed: 112, 911, one of the region or an extra
-// one. It may follow 0, 9, another prefix for outside lines, or the country code that some softphones add.
+// one. It may follow 0, 9, another prefix for outside lines, or the country code that some softphones add,
+// and a prefix that withholds the caller ID.
 func ParseEmergency(input, region, outsidePrefix string, extra []string) (string, bool) {
+	input, _ = CutPrivacyPrefix(input, region, outsidePrefix)
 	digits, international, ok := extractDigits(TrimTerminator(input))
 	if !ok {
 		return "", false
@@ -152,7 +154,9 @@ func FormatEmergencyPattern(region, outsidePrefix string, extra []string) string
 	if home := findPlan(region); home != nil && !home.patterns().emergency.MatchString("") {
 		numbers = append(numbers, strings.Trim(home.patterns().emergency.String(), "^$"))
 	}
-	return "^(?:" + strings.ReplaceAll(strings.Join(prefixes, "|"), "+", `\+`) + ")(?:" + strings.Join(numbers, "|") + ")#?$"
+	privacy := "(?:" + strings.ReplaceAll(strings.Join(privacyCodes, "|"), "*", `\*`) + ")"
+	prefixes = append(prefixes, outsidePrefix+privacy)
+	return "^" + privacy + "?(?:" + strings.ReplaceAll(strings.Join(prefixes, "|"), "+", `\+`) + ")(?:" + strings.Join(numbers, "|") + ")#?$"
 }
 
 // listEmergencyForms returns what may precede an emergency number, and the numbers besides libphonenumber's.

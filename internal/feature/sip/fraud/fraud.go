@@ -71,6 +71,8 @@ type Permit struct {
 	Number    dialplan.Number
 	Extension string
 	Address   sipmsg.URI // needs no trunk
+	// IsCrisisLine means that Extension is store.CrisisNumber, which needs an outside line.
+	IsCrisisLine bool
 
 	Trunks      []store.Trunk // to try in order; see store.Snapshot.DialString
 	MaxDuration time.Duration // after which the caller must end the call
@@ -155,13 +157,16 @@ func (g *Guard) evaluateRequest(ctx context.Context, req Request) (permit Permit
 	settings, now := g.cfg.Store.Snapshot(), g.cfg.Now()
 	policy := settings.Policy
 	permit, forbidden, refusal := classifyDestination(settings, req.Number)
+	if trunks := settings.FindCrisisTrunks(req.Number); refusal != nil && len(trunks) > 0 && req.Room == "" {
+		permit, refusal = Permit{Extension: store.CrisisNumber, IsCrisisLine: true, Trunks: trunks}, nil
+	}
 	if refusal != nil {
 		return permit, refusal
 	}
 	if b, ok := settings.FindBlock(store.BlockUser, req.User, now); ok {
 		return permit, &Refusal{Code: CodeBlocked, Rule: b.Rule, Message: "dial-out is blocked for this user", Status: 403}
 	}
-	if b, ok := settings.FindBlock(store.BlockDestination, permit.Number.E164, now); ok {
+	if b, ok := findDestinationBlock(settings, req.User, permit.Number.E164, now); ok {
 		return permit, &Refusal{Code: CodeBlocked, Rule: b.Rule, Message: "calls to this number are blocked", Status: 403}
 	}
 	if forbidden == nil && len(permit.Trunks) == 0 && permit.Address.Host == "" {

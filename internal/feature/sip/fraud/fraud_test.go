@@ -147,13 +147,18 @@ func TestPatterns(t *testing.T) {
 	})
 	t.Run("one destination", func(t *testing.T) {
 		f := withUS(t, store.Policy{DestinationRooms: 2, BlockMinutes: 60})
-		f.dial("ann", "1", ordinary, "")
-		f.dial("bob", "2", ordinary, "")
-		f.dial("eve", "3", ordinary, "blocked destinationMeetings")
-		f.dial("ann", "1", ordinary, "blocked destinationMeetings")
-		f.dial("eve", "3", "6502530001", "")
+		for _, colleague := range []string{"ann", "bob", "account:lobby"} {
+			f.dial(colleague, "", ordinary, "")
+			f.dial(colleague, colleague, ordinary, "")
+		}
+		f.dial("room:1", "1", ordinary, "")
+		f.dial("room:2", "2", ordinary, "")
+		f.dial("room:3", "3", ordinary, "blocked destinationMeetings")
+		f.dial("room:1", "1", ordinary, "blocked destinationMeetings")
+		f.dial("ann", "", ordinary, "")
+		f.dial("room:3", "3", "6502530001", "")
 		must.Succeed(t, f.store.DeleteBlock(t.Context(), store.BlockDestination, ordinary))
-		f.dial("eve", "3", ordinary, "")
+		f.dial("room:3", "3", ordinary, "")
 		f.wantAlerts("destinationMeetings")
 	})
 	t.Run("forbidden destinations", func(t *testing.T) {

@@ -16,6 +16,8 @@ const (
 	patternWindow     = 10 * time.Minute
 	destinationWindow = time.Hour
 	shortCallSeconds  = 10
+
+	ruleDestinationMeetings = "destinationMeetings"
 )
 
 // finding is a triggered rule. Except for the destination rules, a rule is named after its field
@@ -124,7 +126,7 @@ type usage struct {
 	burst      int             // the user's calls in burstWindow
 	forbidden  int             // the user's forbidden attempts in patternWindow
 	neighbours map[string]bool // other numbers in the same block of 100 that the user has called
-	otherRooms map[string]bool // other meetings that have called the number
+	otherRooms map[string]bool // other meetings of anonymous hosts that have called the number
 }
 
 func measureUsage(a store.Attempt, history []store.Attempt) usage {
@@ -162,11 +164,22 @@ func measureUsage(a store.Attempt, history []store.Attempt) usage {
 		if recentByUser && h.Number != a.Number && len(h.Number) == len(a.Number) && strings.HasPrefix(h.Number, a.Number[:len(a.Number)-2]) {
 			u.neighbours[h.Number] = true
 		}
-		if h.Number == a.Number && !isSameOrigin(h, a) && !h.Pardoned && age < destinationWindow {
-			u.otherRooms[cmp.Or(h.Room, h.User)] = true
+		if h.Number == a.Number && isAnonymousHost(a.User) && isAnonymousHost(h.User) && !isSameOrigin(h, a) && !h.Pardoned && age < destinationWindow {
+			u.otherRooms[h.Room] = true
 		}
 	}
 	return u
+}
+
+// isAnonymousHost reports whether a user can evade the limits per user by opening another meeting.
+func isAnonymousHost(user string) bool { return strings.HasPrefix(user, "room:") }
+
+// findDestinationBlock keeps anonymous hosts from blocking a number for everyone else.
+func findDestinationBlock(settings *store.Snapshot, user, number string, now time.Time) (store.Block, bool) {
+	applicable := store.Snapshot{Blocks: slices.DeleteFunc(slices.Clone(settings.Blocks), func(b store.Block) bool {
+		return b.Rule == ruleDestinationMeetings && !isAnonymousHost(user)
+	})}
+	return applicable.FindBlock(store.BlockDestination, number, now)
 }
 
 // isSameOrigin treats the calls that one user places outside meetings like those of one meeting.
@@ -185,7 +198,7 @@ func checkPatterns(p store.Policy, u usage) (findings []finding) {
 	}
 	if reached(len(u.otherRooms), p.DestinationRooms) {
 		findings = append(findings, finding{
-			"destinationMeetings", fmt.Sprintf("more than %d meetings called the same number in an hour", p.DestinationRooms), store.BlockDestination,
+			ruleDestinationMeetings, fmt.Sprintf("more than %d meetings called the same number in an hour", p.DestinationRooms), store.BlockDestination,
 		})
 	}
 	return findings

@@ -126,9 +126,10 @@ type party struct {
 	guesser  guesser
 	srtp     rtpleg.SRTPPolicy // without a trunk; a resumed call has none, and keeps its encryption
 
-	user    string // of the identity service, if the party is a web client or the account of a user
-	id      callerID
-	gateway bool // the party is another gateway; see peerSet
+	user     string // of the identity service, if the party is a web client or the account of a user
+	id       callerID
+	gateway  bool // the party is another gateway; see peerSet
+	withheld bool // the party hides its number in outside calls
 
 	callback *callee // the emergency caller whom this party calls back
 }

@@ -41,6 +41,8 @@ type Config struct {
 	Language string
 	// PromptDir holds WAV files that replace the embedded prompts, as LANGUAGE/NAME.wav.
 	PromptDir string
+	// ServersFile keeps the addresses of the trunks for a start without DNS; optional.
+	ServersFile string
 	// MaxCalls limits concurrent calls. The default is 500.
 	MaxCalls int
 	// MediaTimeout ends a call that is not on hold and receives no RTP. The default is 30 seconds.

@@ -75,7 +75,7 @@ func (d *dialing) findCallee(target string) (callee, bool) {
 
 // callTarget calls a colleague or, if the party may, an outside destination.
 func (d *dialing) callTarget(dialed string) (found endpoint, failure *dialFailure) {
-	target, postDial, err := dialplan.SplitPostDial(dialed)
+	target, postDial, err := dialplan.SplitPostDial(d.party.applyPrivacyPrefix(d.settings, dialed))
 	d.postDial = postDial
 	_, isAccount := findAccount(d.settings, target)
 	to, internal := d.findCallee(target)
@@ -92,7 +92,7 @@ func (d *dialing) callTarget(dialed string) (found endpoint, failure *dialFailur
 		failure = failLocally(403, phonelink.NotAllowed, "accounts cannot be called by name without callByName")
 	case d.party.trunk != nil:
 		failure = failLocally(403, phonelink.NotAllowed, "a trunk can reach only extensions and accounts")
-	case d.party.account != "" && !d.settings.Calling.PhonesDialOut:
+	case d.party.account != "" && !d.settings.Calling.PhonesDialOut && d.settings.FindCrisisTrunks(target) == nil:
 		failure = failLocally(403, phonelink.NotAllowed, "phones may not call outside numbers")
 	case isCode || d.party.account != "" && resemblesCode(d.settings, target):
 		failure = failLocally(404, phonelink.InvalidNumber, reasonResemblesCode).setCause(failedMeetingCode)
@@ -107,6 +107,9 @@ func (d *dialing) callTarget(dialed string) (found endpoint, failure *dialFailur
 // parseOutsideNumber returns the public number or PBX extension that a phone has dialed.
 func parseOutsideNumber(settings *store.Snapshot, dialed string) (string, bool) {
 	if _, routed := settings.FindExtensionTrunks(dialed); routed && !strings.HasPrefix(dialed, "+") {
+		return dialed, true
+	}
+	if len(settings.FindCrisisTrunks(dialed)) > 0 {
 		return dialed, true
 	}
 	rest, prefixed := strings.CutPrefix(dialed, settings.Calling.OutsidePrefix)
@@ -130,6 +133,7 @@ func isPrefixedCode(settings *store.Snapshot, dialed string) bool {
 
 func (d *dialing) callOutside(target string) (*call, *dialFailure) {
 	out := d.newOutsideLeg(target)
+	out.withheld = d.party.withheld
 	return d.runBranch(d.ctx, out, func() (*ua.Call, *dialFailure) {
 		dialog, failure := out.dialNumber(dialRequest{target: target, user: out.describe().User})
 		out.party.id.Number = out.describe().To
@@ -258,7 +262,7 @@ func (d *dialing) runBranch(ctx context.Context, out *outgoing, dial func() (*ua
 	switch {
 	case failure == nil:
 		g.counters.outbound.Add(1)
-		c.media.SetEarly(false)
+		c.media.PassAudioOnHold(false)
 		// The call table waits for this goroutine.
 		go c.run(dialog, func() *ending {
 			if out.postDial != "" {

@@ -103,7 +103,7 @@ func New(cfg Config) (*Gateway, error) {
 	g.calls.isOverloaded = g.engine.IsOverloaded
 	g.agent, err = ua.Listen(ua.Config{
 		Listen: network.Listen, TLSListen: network.ListenTLS, Certificate: network.Certificate,
-		RootCAs: network.RootCAs, RootsFor: g.trunks.rootsFor, Realm: cfg.Realm, Log: g.log,
+		RootCAs: network.RootCAs, RootsFor: g.trunks.rootsFor, Realm: cfg.Realm, Log: g.log, ServersFile: cfg.ServersFile,
 		Handler: g.handleInvite, Trusted: g.trunks.isTrusted, Accounts: g.lookUpAccount, Advertise: g.advertiseHost,
 		DefaultAlgorithm: g.chooseAlgorithm, WantsCertificate: g.trunks.wantsCertificate, ShortBindings: cfg.Store.Shared(),
 		Profile: g.trunks.findProfile, AnswerOptions: g.trunks.mayBeTrunk, TrunkAccounts: g.trunks.lookUpAccount, Trace: g.trace,

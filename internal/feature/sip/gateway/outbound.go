@@ -35,9 +35,10 @@ type outgoing struct {
 	postDial string            // keys to send after the answer
 	early    *earlymedia.Relay // nil unless the host listens
 
-	timeout time.Duration // the default is ringTimeout
-	number  string        // replaces the trunk's caller ID
-	search  *search       // gets the early media of a person's outside call
+	timeout  time.Duration // the default is ringTimeout
+	number   string        // replaces the trunk's caller ID
+	withheld bool          // dialNumber asks the carrier to hide the caller ID
+	search   *search       // gets the early media of a person's outside call
 	// progressTimeout, if set, bounds the wait for a response above 100.
 	progressTimeout time.Duration
 }
@@ -113,7 +114,7 @@ func (g *Gateway) placeCall(ctx context.Context, r dialRequest) *dialFailure {
 		out.call, start = phone, func(dialogue func() *ending) { phone.pair.next <- dialogue }
 	} else {
 		g.counters.outbound.Add(1)
-		c.media.SetEarly(false)
+		c.media.PassAudioOnHold(false)
 	}
 	if r.ticket.Confirm || out.settings.Policy.AlwaysConfirm {
 		return out.runConfirmed(start, r.ticket)
@@ -185,11 +186,20 @@ func (out *outgoing) dialNumber(r dialRequest) (dialog *ua.Call, failure *dialFa
 		if g.calls.assignTrunk(out.call, t) != nil {
 			continue
 		}
+		region := cmp.Or(t.Region, out.settings.Policy.Region)
+		if out.withheld && region == "JP" && t.NumberFormat == dialplan.FormatNational { // such a line may ignore Privacy
+			t.DialPrefix += dialplan.JapanPrivacyPrefix
+		}
 		user := permit.Extension // without the trunk's prefix for outside lines
-		if user == "" {
+		if permit.IsCrisisLine {
+			user = t.DialPrefix + user
+		} else if user == "" {
 			user = out.settings.DialString(t, permit.Number)
 		}
 		options := out.selectTrunk(t, user)
+		if out.withheld {
+			withholdCallerID(&options, t, out.formatCallerID(*out.party.trunk), region)
+		}
 		options.Impatient = i < len(permit.Trunks)-1
 		dialog, failure = out.sendInvite(options)
 		if !out.mayRetry(failure) {
@@ -248,7 +258,7 @@ func (out *outgoing) sendInvite(options ua.DialOptions) (*ua.Call, *dialFailure)
 		if err := out.openMedia(peer, true); err != nil {
 			return nil, err
 		}
-		out.media.SetEarly(true)
+		out.media.PassAudioOnHold(true)
 		if out.search != nil {
 			out.media.SetProcessor(processorFunc(out.search.early.ProcessCallee))
 		} else {

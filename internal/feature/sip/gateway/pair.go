@@ -9,6 +9,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/sip/rtpleg"
 )
 
+// holdSettleFrames covers the speech that is still in the jitter buffer when a hold begins.
+const holdSettleFrames = 25
+
 // callerID identifies a party to the other one.
 type callerID struct {
 	Number string `json:"number,omitempty"` // or an extension or account; empty if withheld
@@ -26,7 +29,10 @@ type pairing struct {
 	keys     chan byte           // from the other party
 	next     chan func() *ending // the dialogue that follows converse
 	inbox    relay.Queue
-	holdTone *relay.Tone // used only on the media clock
+	holdTone *relay.Tone // used only on the media clock, as are the next two
+	// hasHoldAudio means that the trunk plays its own music or announcements during this hold.
+	hasHoldAudio bool
+	heldFrames   int
 
 	transfer atomic.Pointer[transfer] // that this leg has requested
 	pickup   atomic.Pointer[pickup]   // while the leg's INVITE has no final response
@@ -50,6 +56,7 @@ type pairState struct {
 	ID        callerID `json:"id"`
 	User      string   `json:"user,omitempty"`
 	Gateway   bool     `json:"gateway,omitempty"`
+	Withheld  bool     `json:"withheld,omitempty"`
 
 	Reported *partyReport `json:"reported,omitempty"`
 }
@@ -80,12 +87,18 @@ func (p *pairing) exchangeFrame(in, out []int16) {
 	case p.call.held.Load() && partner.pair.describeParty().InMeeting:
 		clear(in)
 	case p.call.held.Load():
+		if p.call.party.trunk == nil {
+			clear(in)
+		}
 		if p.holdTone == nil {
 			p.holdTone = relay.NewHoldTone()
 		}
-		p.holdTone.Fill(in)
+		p.heldFrames++
+		if p.hasHoldAudio = p.hasHoldAudio || p.heldFrames > holdSettleFrames && relay.IsAudible(in); !p.hasHoldAudio && !relay.IsAudible(in) {
+			p.holdTone.Fill(in)
+		}
 	default:
-		p.holdTone = nil
+		p.holdTone, p.hasHoldAudio, p.heldFrames = nil, false, 0
 	}
 	partner.pair.inbox.Write(in)
 	if p.inbox.Read(out); p.call.held.Load() {
@@ -126,6 +139,7 @@ func (p *pairing) converse() *ending {
 	const keyInterval = 2 * rtpleg.DigitDuration
 	c, keys := p.call, p.keys
 	c.setState(stateConnected)
+	c.media.PassAudioOnHold(c.party.trunk != nil)
 	var keyPlayed <-chan time.Time
 	for {
 		select {
@@ -139,6 +153,7 @@ func (p *pairing) converse() *ending {
 		case <-keyPlayed:
 			keys = p.keys
 		case dialogue := <-p.next:
+			c.media.PassAudioOnHold(false)
 			p.leaveConversation()
 			return dialogue()
 		}
@@ -153,7 +168,7 @@ func (p *pairing) encode() *pairState {
 	}
 	state := &pairState{
 		Ending: p.call.describe().State == stateEnding, Transfers: p.transfers.Load(),
-		ID: party.id, User: party.user, Gateway: party.gateway, Reported: p.reported.Load(),
+		ID: party.id, User: party.user, Gateway: party.gateway, Withheld: party.withheld, Reported: p.reported.Load(),
 	}
 	if partner := p.partner.Load(); partner != nil {
 		state.Partner = partner.id
@@ -165,7 +180,7 @@ func (p *pairing) encode() *pairState {
 
 func (p *pairing) restore(state pairState) {
 	party := &p.call.party
-	party.id, party.user, party.gateway = state.ID, state.User, state.Gateway
+	party.id, party.user, party.gateway, party.withheld = state.ID, state.User, state.Gateway, state.Withheld
 	p.reported.Store(state.Reported)
 	p.personal.Store(state.Partner != "")
 	p.transfers.Store(state.Transfers)

@@ -65,7 +65,8 @@ func (in *incoming) callsFromPhone() bool {
 	}
 	_, outside := parseOutsideNumber(in.settings, in.Target.User)
 	_, isAccount := findAccount(in.settings, in.Target.User)
-	return outside && in.settings.Calling.PhonesDialOut || !routed && isAccount && in.settings.Calling.CallByName
+	mayDialOut := in.settings.Calling.PhonesDialOut || in.settings.FindCrisisTrunks(in.Target.User) != nil
+	return outside && mayDialOut || !routed && isAccount && in.settings.Calling.CallByName
 }
 
 // callPerson serves an admitted call to an extension, an account or an outside number.

@@ -71,7 +71,7 @@ func (t *trunk) rankAddr(addr netip.Addr) int {
 	h := t.health
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if addr == h.registrar || slices.Contains(h.resolved, addr) || slices.Contains(h.learned, addr) {
+	if addr == h.registrar && h.registration.IsBound() || slices.Contains(h.resolved, addr) || slices.Contains(h.learned, addr) {
 		return addr.BitLen()
 	}
 	return max(t.matchNetworks(addr), 0)

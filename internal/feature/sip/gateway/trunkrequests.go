@@ -28,8 +28,7 @@ func (s *trunkSet) newDialOptions(t store.Trunk, user, callerID string) ua.DialO
 			options.Path.Registration, options.ContactUser = running.health.registration, t.Username
 		}
 	}
-	identity := sipmsg.URI{Scheme: "sip", Userinfo: sipmsg.EscapeUser(callerID), Host: cmp.Or(t.FromDomain, t.Domain, hostOf(t.Address))}
-	address := "<" + identity.String() + formatUserParam(t, callerID) + ">"
+	address := formatIdentity(t, callerID)
 	switch t.IdentityHeader {
 	case store.IdentityAsserted:
 		options.Headers = append(options.Headers, ua.Header{Name: "P-Asserted-Identity", Value: address})
@@ -39,6 +38,11 @@ func (s *trunkSet) newDialOptions(t store.Trunk, user, callerID string) ua.DialO
 		options.Headers = append(options.Headers, ua.Header{Name: "Remote-Party-ID", Value: address + ";party=calling;screen=yes;privacy=off"})
 	}
 	return options
+}
+
+func formatIdentity(t store.Trunk, callerID string) string {
+	identity := sipmsg.URI{Scheme: "sip", Userinfo: sipmsg.EscapeUser(callerID), Host: cmp.Or(t.FromDomain, t.Domain, hostOf(t.Address))}
+	return "<" + identity.String() + formatUserParam(t, callerID) + ">"
 }
 
 // trunkURI returns the URI of a user at a trunk, or of the trunk itself if user is empty.

@@ -53,7 +53,7 @@ type trunkHealth struct {
 
 	mu                   sync.Mutex
 	state                string
-	registrar            netip.Addr // valid while the gateway is registered
+	registrar            netip.Addr // of the last accepted REGISTER
 	pingErr, registerErr string
 	resolved, learned    []netip.Addr
 }
@@ -218,7 +218,7 @@ func (t *trunk) matchPeer(peer ua.Peer) (rank int, ok bool) {
 		t.health.mu.Lock()
 		defer t.health.mu.Unlock()
 		h := t.health
-		return addr.BitLen(), h.registrar.IsValid() && (addr == h.registrar || slices.Contains(h.resolved, addr))
+		return addr.BitLen(), h.registration.IsBound() && (addr == h.registrar || slices.Contains(h.resolved, addr))
 	}
 	if len(t.Networks) > 0 {
 		if rank = t.matchNetworks(addr); rank < 0 {
@@ -286,7 +286,7 @@ func (t *trunk) status() store.TrunkStatus {
 	h := t.health
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return store.TrunkStatus{Name: t.Name, State: h.state, Registered: h.registrar.IsValid(), Error: cmp.Or(h.registerErr, h.pingErr)}
+	return store.TrunkStatus{Name: t.Name, State: h.state, Registered: h.registrar.IsValid() && h.registerErr == "", Error: cmp.Or(h.registerErr, h.pingErr)}
 }
 
 func (t *trunk) start(agent *ua.Agent, log *slog.Logger) {
@@ -319,10 +319,10 @@ func (t *trunk) start(agent *ua.Agent, log *slog.Logger) {
 
 // resolveAddrs keeps the addresses of the carrier's servers current. They outlast a DNS failure.
 func (h *trunkHealth) resolveAddrs(ctx context.Context, agent *ua.Agent, uris []string) {
-	for tick := time.Tick(resolveInterval); ctx.Err() == nil; {
+	update := func(resolve func(context.Context, string) ([]netip.AddrPort, error)) {
 		var addrs []netip.Addr
 		for _, uri := range uris {
-			targets, _ := agent.Resolve(ctx, uri)
+			targets, _ := resolve(ctx, uri)
 			for _, target := range targets {
 				addrs = append(addrs, target.Addr().Unmap())
 			}
@@ -332,6 +332,10 @@ func (h *trunkHealth) resolveAddrs(ctx context.Context, agent *ua.Agent, uris []
 			h.resolved = addrs
 			h.mu.Unlock()
 		}
+	}
+	update(agent.ListKnownAddrs)
+	for tick := time.Tick(resolveInterval); ctx.Err() == nil; {
+		update(agent.Resolve)
 		select {
 		case <-tick:
 		case <-ctx.Done():
@@ -369,10 +373,10 @@ func (h *trunkHealth) recordPing(log *slog.Logger, up bool, err error) {
 
 func (h *trunkHealth) recordRegistration(log *slog.Logger, peer ua.Peer, err error) {
 	registrar, text := peer.Addr.Addr().Unmap(), ""
-	if err != nil {
-		registrar, text = netip.Addr{}, describeTrunkError(err)
-	}
 	h.mu.Lock()
+	if err != nil {
+		registrar, text = h.registrar, describeTrunkError(err)
+	}
 	changed := registrar != h.registrar || text != h.registerErr
 	h.registrar, h.registerErr = registrar, text
 	h.mu.Unlock()

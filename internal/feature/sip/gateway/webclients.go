@@ -182,6 +182,7 @@ func (w *webClients) openLeg(r phonelink.DialRequest) error {
 		return &phonelink.Refusal{Reason: phonelink.NotAllowed, Cause: failedNoExtension}
 	}
 	number, _, _ := dialplan.SplitPostDial(r.Leg.Number)
+	number, _ = dialplan.CutPrivacyPrefix(number, settings.Policy.Region, settings.Calling.OutsidePrefix)
 	number = dialplan.TrimKeys(number)
 	record := store.CDR{Direction: store.Inbound, From: own.Extension, To: settings.Normalize("", number), User: r.Account}
 	if _, isCode := id.ParseCode(number); isCode || isPrefixedCode(settings, number) {
@@ -202,7 +203,7 @@ func (w *webClients) openLeg(r phonelink.DialRequest) error {
 	c.membership.Ticket.Required = true
 	c.pair.personal.Store(true)
 	l := w.newLeg(c)
-	l.target, l.ring = dialplan.TrimTerminator(r.Leg.Number), ring
+	l.target, l.ring = dialplan.TrimTerminator(c.party.applyPrivacyPrefix(settings, r.Leg.Number)), ring
 
 	err := errAccountFull
 	if _, emergency := settings.ParseEmergency(l.target); w.addLeg(l) <= maxWebLegs || emergency {

@@ -70,6 +70,9 @@ func (q *Queue) takeFrame() []int16 {
 	return frame
 }
 
+// IsAudible reports whether a frame is louder than the noise of a line.
+func IsAudible(frame []int16) bool { return codec.MeasureLevel(frame) <= audibleLevel }
+
 // Early is the audio of a call before the answer (RFC 3960). The caller hears the callee's early media
 // or, until any is audible, a ringback tone. It is safe for concurrent use.
 type Early struct {
@@ -101,7 +104,7 @@ func (e *Early) ProcessCaller(in, out []int16) {
 	e.toCaller.Read(out)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.heard = e.heard || codec.MeasureLevel(out) <= audibleLevel; !e.heard && e.ringback != nil {
+	if e.heard = e.heard || IsAudible(out); !e.heard && e.ringback != nil {
 		e.ringback.Fill(out)
 	}
 }

@@ -83,6 +83,10 @@ type association struct {
 	channel          *channel
 	parameters       dtlsParameters
 	cancel           context.CancelFunc
+
+	// The outcome of the handshake. The leg's lock guards it, and channel.
+	session *srtpSession
+	err     error
 }
 
 // startAssociation replaces the channel's keys by those of a new handshake. The leg is locked.
@@ -93,9 +97,13 @@ func startAssociation(l *Leg, c *channel, p dtlsParameters) {
 	a.SetLimitCount(maxQueuedDTLS)
 	c.association = a
 	l.associations.Go(func() {
-		// A call works without RTCP, so only the RTP channel reports a failure.
-		if err := a.run(ctx); err != nil && ctx.Err() == nil && c == &l.rtp {
-			l.emitEvent(Event{Kind: EventFailed, Err: fmt.Errorf("rtpleg: DTLS handshake: %w", err)})
+		if err := a.run(ctx); err != nil && ctx.Err() == nil {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			// A call works without RTCP, so only the RTP channel reports a failure.
+			if a.err = fmt.Errorf("rtpleg: DTLS handshake: %w", err); l.rtp.association == a {
+				l.emitEvent(Event{Kind: EventFailed, Err: a.err})
+			}
 		}
 	})
 }
@@ -114,8 +122,11 @@ func (a *association) run(ctx context.Context) error {
 		return err
 	}
 	a.leg.mu.Lock()
-	if a.channel.association == a {
-		a.channel.srtp, a.leg.srtpProfile = session, session.localKey.suite.name
+	if a.session = session; a.channel.association == a {
+		a.channel.srtp = session
+	}
+	if a.leg.rtp.association == a {
+		a.leg.srtpProfile = session.localKey.suite.name
 	}
 	a.leg.mu.Unlock()
 	<-ctx.Done() // the connection stays open to retransmit its last flight

@@ -32,19 +32,21 @@ type Leg struct {
 	processorMu sync.Mutex
 	processor   Processor
 
-	mu          sync.Mutex
-	closed      bool
-	negotiator  *negotiator
-	sampleRate  int
-	rtp, rtcp   channel
-	sender      sender
-	receiver    receiver
-	reporter    reporter
-	srtpProfile string // outlasts the keys
-	rejected    int64
-	idleTicks   tick // since the last valid packet or negotiation
-	hadMedia    bool // a valid packet has arrived
-	early       bool // see SetEarly
+	mu           sync.Mutex
+	closed       bool
+	negotiator   *negotiator
+	sampleRate   int
+	rtp, rtcp    channel
+	sender       sender
+	receiver     receiver
+	reporter     reporter
+	srtpProfile  string // outlasts the keys
+	rejected     int64
+	idleTicks    tick // since the last valid packet or negotiation
+	hadMedia     bool // a valid packet has arrived
+	passesOnHold bool // see PassAudioOnHold
+
+	forks *forkSet // nil until SelectFork
 
 	video   videoNegotiation
 	carried *Video // set if the leg is only the ports of that stream
@@ -230,6 +232,7 @@ func (l *Leg) Close() {
 	l.closeOnce.Do(func() {
 		l.mu.Lock()
 		l.closed = true
+		l.forks.endParked()
 		if l.negotiator.current != nil {
 			l.sendReport(true)
 		}
@@ -249,6 +252,7 @@ func (l *Leg) Close() {
 
 // applyAgreement reconfigures the media. If it fails, nothing has changed.
 func (l *Leg) applyAgreement(a *agreement) (err error) {
+	l.forks.prepareTransport(a)
 	previous := l.negotiator.current
 	sampleRate := cmp.Or(l.sampleRate, a.audio.codec.SampleRate())
 	encoder := l.sender.encoder

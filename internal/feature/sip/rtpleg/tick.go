@@ -62,17 +62,17 @@ func (l *Leg) receiveFrame(w *worker, now tick) int {
 	}
 	in := w.in[:l.sampleRate/codec.FramesPerSecond]
 	l.receiver.readFrame(in, now)
-	if !expectsMedia && !l.early { // keeps music on hold out of the meeting
+	if !expectsMedia && !l.passesOnHold { // keeps music on hold out of the meeting
 		clear(in)
 	}
 	return len(in)
 }
 
-// SetEarly says whether the call is unanswered. Until then, sendonly means an announcement, not hold.
-func (l *Leg) SetEarly(early bool) {
+// PassAudioOnHold says whether the processor gets the audio of a sendonly peer, such as an announcement.
+func (l *Leg) PassAudioOnHold(pass bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.early = early
+	l.passesOnHold = pass
 }
 
 // RestartTimeout starts Config.MediaTimeout again, as a packet would.
@@ -106,6 +106,10 @@ func (l *Leg) drainChannel(c *channel, batch *receiveBatch, now tick) {
 
 // handleDatagram demultiplexes a datagram (RFC 7983 §7). It returns false to count it as rejected.
 func (l *Leg) handleDatagram(c *channel, d *datagram, now tick) bool {
+	if parked := l.forks.findOwner(c, d); parked != nil {
+		parked.maintainKeys(d.data)
+		return false
+	}
 	if !c.acceptsSource(d.source, &l.cfg, now) {
 		return false
 	}
@@ -178,10 +182,10 @@ func (l *Leg) handlePacket(c *channel, d *datagram, now tick) bool {
 func (l *Leg) sendFrame(w *worker, pcm []int16, shared *codec.SharedStream, now tick) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.closed {
+	a := l.negotiator.current
+	if l.closed || a == nil {
 		return
 	}
-	a := l.negotiator.current
 	l.sender.advanceClock(now, a.audio.clockRate)
 	if a.direction.send && l.rtp.canSend() && !l.sender.sendEvent(&l.rtp, w.packet[:0], a) {
 		for part := range defaultPacketMs / a.packetMs {

@@ -86,6 +86,9 @@ func (n *videoNegotiation) openVideo() (*Video, error) {
 	ports.reporter.cname = audio.reporter.cname
 	v := &Video{ports: ports, began: time.Now(), keyRequests: make(chan struct{}, 1), negotiated: make(chan struct{}, 1), stop: make(chan struct{})}
 	ports.carried = v
+	if audio.forks.isEarly() {
+		ports.forks = newForkSet(ports, audio.forks.selected)
+	}
 	v.running.Go(v.run)
 	return v, nil
 }
@@ -136,6 +139,7 @@ func (v *Video) stopSession() {
 func (v *Video) close() {
 	close(v.stop)
 	v.running.Wait()
+	v.ports.ConfirmFork()
 	v.stopSession()
 	v.ports.associations.Wait()
 	v.ports.rtp.socket.close()

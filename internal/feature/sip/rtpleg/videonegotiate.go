@@ -138,6 +138,7 @@ func (n *videoNegotiation) applySection(s *section, isOffer bool) (refusal strin
 		local, n.formats, n.feedback = own.answerTransport(s, a), terms.Formats, feedback
 	}
 	a.rtcpMux = a.rtcpMux && local.rtcpMux
+	ports.forks.prepareTransport(a)
 	handshake := ports.rtp.association
 	if ports.applyKeys(a, own.current) != nil {
 		return RefusedEncryption

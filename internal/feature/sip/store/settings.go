@@ -93,7 +93,7 @@ type Policy struct {
 	ForbiddenCalls   int `json:"forbiddenCalls" minimum:"0" doc:"Fraud rule: attempts at forbidden destinations that one user may make in 10 minutes."`
 	ShortCalls       int `json:"shortCalls" minimum:"0" doc:"Fraud rule: calls that are unanswered or shorter than 10 seconds that one user may place in 10 minutes."`
 	SequentialCalls  int `json:"sequentialCalls" minimum:"0" doc:"Fraud rule: numbers differing only in their last two digits that one user may call in 10 minutes."`
-	DestinationRooms int `json:"destinationMeetings" minimum:"0" doc:"Fraud rule: meetings that may call the same number in an hour."`
+	DestinationRooms int `json:"destinationMeetings" minimum:"0" doc:"Fraud rule: meetings of hosts without an account that may call the same number in an hour."`
 	BlockMinutes     int `json:"blockMinutes" minimum:"0" maximum:"525600" doc:"Duration of a block by a fraud rule. 0 only alerts."`
 }
 

@@ -80,6 +80,8 @@ func Listen(cfg Config) (*Agent, error) {
 	a.verifier = verifier{agent: a, key: []byte(newToken()), counts: map[string]nonceUse{}}
 	a.registrar = Registrar{agent: a, users: map[string][]*binding{}}
 	a.locator = locator{resolver: cfg.Resolver, failed: map[netip.AddrPort]time.Time{}}
+	a.locator.cache = serverCache{agent: a, names: map[string]*cachedName{}}
+	a.locator.cache.loadFile()
 	a.challenges = challengeLog{log: a.log, open: map[challengeKey]*time.Timer{}}
 	if err := a.transports.listen(&cfg); err != nil {
 		return nil, err

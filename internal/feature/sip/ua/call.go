@@ -18,6 +18,7 @@ type Call struct {
 	key            dialogKey // owned by run
 	replacements   chan replacement
 	dialog         dialog
+	forks          *forkSet // nil unless Dial has placed the call
 	offers         offerAnswer
 	timer          sessionTimer
 	transfers      transfers
@@ -249,16 +250,19 @@ func (c *Call) handleEvent(ctx context.Context) {
 }
 
 func (c *Call) serveRequest(tx *serverTx) {
-	if c.admitRequest(tx) {
+	if c.forks != nil && c.forks.serveRequest(tx) {
+		return
+	}
+	if c.admitRequest(&c.dialog, tx) {
 		c.markReached()
 		c.handleRequest(tx)
 	}
 }
 
 // admitRequest implements RFC 3261 §12.2.2.
-func (c *Call) admitRequest(tx *serverTx) bool {
+func (c *Call) admitRequest(d *dialog, tx *serverTx) bool {
 	m := tx.req
-	state, f := c.dialog.snapshot()
+	state, f := d.snapshot()
 	switch {
 	case m.To.Tag() != c.key.localTag: // queued before the dialog was replaced
 		respondAfterEnd(tx)
@@ -271,9 +275,9 @@ func (c *Call) admitRequest(tx *serverTx) bool {
 	case m.CSeq < state.RemoteCSeq || m.CSeq == state.RemoteCSeq && m.CSeq > 0:
 		tx.refuse(500, "CSeq out of order")
 	default:
-		c.dialog.update(func(s *DialogState) { s.RemoteCSeq = m.CSeq })
+		d.update(func(s *DialogState) { s.RemoteCSeq = m.CSeq })
 		if !f.isOpen() {
-			c.dialog.setFlow(tx.flow)
+			d.setFlow(tx.flow)
 		}
 		return true
 	}

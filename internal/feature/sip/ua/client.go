@@ -25,8 +25,8 @@ type exchange struct {
 	impatient    bool // failoverTimeout also applies to the last destination
 	// build returns the request for a flow, with a new CSeq and without Via.
 	build func(flow) (*sipmsg.Message, error)
-	// provisional, if set, receives provisional responses. An error abandons the request.
-	provisional func(*clientTx, *sipmsg.Message) error
+	// provisional, if set, receives provisional responses.
+	provisional func(*clientTx, *sipmsg.Message)
 	// unwanted receives a 2xx response to an INVITE that was abandoned.
 	unwanted func(*clientTx, *sipmsg.Message)
 }
@@ -108,9 +108,7 @@ func (e exchange) awaitFinalResponse(ctx context.Context, tx *clientTx, silenceT
 			return res, err
 		}
 		if e.provisional != nil && res.Status > 100 {
-			if err := e.provisional(tx, res); err != nil {
-				return nil, err
-			}
+			e.provisional(tx, res)
 		}
 	}
 }

@@ -68,7 +68,9 @@ type Config struct {
 	Limits            Limits
 	// Resolver resolves next hops (RFC 3263). The default is net.DefaultResolver.
 	Resolver Resolver
-	Log      *slog.Logger
+	// ServersFile, if set, keeps the last known servers of next hops across restarts.
+	ServersFile string
+	Log         *slog.Logger
 }
 
 // Limits bounds the resources of untrusted sources. A source is an IPv4 address or an IPv6 /64.
@@ -107,6 +109,15 @@ type Negotiator interface {
 type CodecOfferer interface {
 	// OfferAllCodecs replaces Offer in the response to a re-INVITE without SDP (RFC 3261 §14.2).
 	OfferAllCodecs() ([]byte, error)
+}
+
+// ForkSelector is the extension of Negotiator for an offer that several early dialogs may answer.
+type ForkSelector interface {
+	// SelectFork directs the media, Accept and Answer to the session of one dialog. A new ID starts
+	// from the unanswered offer.
+	SelectFork(id int)
+	// ConfirmFork ends all sessions but the selected one.
+	ConfirmFork()
 }
 
 // Transport is a SIP transport, spelled as in a URI parameter.

@@ -1,21 +1,16 @@
 package ua
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 	"sync"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
 )
-
-// maxForks bounds the dialogs that one INVITE may create.
-const maxForks = 16
 
 // ErrNotAllowed means that DialOptions.Allow has refused all servers of the callee.
 var ErrNotAllowed = errors.New("ua: the address has no server that may be called")
@@ -23,8 +18,8 @@ var ErrNotAllowed = errors.New("ua: the address has no server that may be called
 // unregisteredStatuses are those with which servers refuse a caller that is not registered there.
 var unregisteredStatuses = []int{401, 403, 404, 407, 500, 504}
 
-// MediaFunc returns the Negotiator for a session with a peer. It is called once for each
-// destination tried, and may return the same Negotiator.
+// MediaFunc returns the Negotiator for a session with a peer. It is called for each destination
+// tried, and again if an INVITE is repeated after it has had early dialogs.
 type MediaFunc func(Peer) (Negotiator, error)
 
 // DialOptions describes an outgoing call.
@@ -45,9 +40,10 @@ type DialOptions struct {
 	Auth        Credentials
 	Headers     []Header
 	Media       MediaFunc
-	// Allow, if set, selects the servers that may be called. If there is none, Dial returns ErrNotAllowed.
+	// Allow, if set, selects the servers of URI that may be called, and Path is ignored. If there is none,
+	// Dial returns ErrNotAllowed.
 	Allow func(netip.AddrPort) bool
-	// Impatient gives up after four seconds without any response, instead of 32.
+	// Impatient gives up after four seconds without any response, instead of 32, and waits only briefly for DNS.
 	Impatient bool
 	// Progress receives provisional responses above 100, and whether early media has begun.
 	Progress func(status int, earlyMedia bool)
@@ -59,12 +55,9 @@ type dialer struct {
 	opts    DialOptions
 	initial DialogState // the INVITE's headers
 
-	peer        Peer   // the destination of offer
-	offer       []byte // nil before the first attempt
-	answer      []byte // the last one accepted
-	offerIsOpen bool   // no reliable response has answered offer
-	rseqs       map[string]int
-	progressed  bool // the callee may have rung
+	peer       Peer   // the destination of offer
+	offer      []byte // nil before the first attempt
+	progressed bool   // the callee may have rung
 }
 
 // Dial places a call and waits for the answer, trying each destination of the next hop in turn
@@ -82,7 +75,10 @@ func (a *Agent) Dial(ctx context.Context, opts DialOptions) (*Call, error) {
 		}
 	}
 	c := newCall(a, state, opts.Auth)
-	d := &dialer{call: c, opts: opts, initial: state, offerIsOpen: c.offers.tryBegin()}
+	d := &dialer{call: c, opts: opts, initial: state}
+	c.forks = &forkSet{call: c, initial: state, changed: make(chan struct{}, 1)}
+	defer c.forks.endForks()
+	c.offers.tryBegin()
 	c.start()
 	e := exchange{destinations: destinations, auth: opts.Auth, path: opts.Path, build: d.buildInvite, provisional: d.handleProvisional, unwanted: d.refuseAnswers}
 	e.impatient = opts.Impatient
@@ -98,6 +94,8 @@ func (a *Agent) Dial(ctx context.Context, opts DialOptions) (*Call, error) {
 	}
 	if err == nil {
 		err = d.confirmDialog(out)
+	} else if statusOf(err) == 487 { // the result of a BYE in an early dialog
+		err = cmp.Or(c.forks.findRefusal(), err)
 	}
 	if err != nil {
 		c.Abandon()
@@ -149,32 +147,35 @@ func (a *Agent) prepareDial(ctx context.Context, opts DialOptions) (state Dialog
 		state.SIPS, state.ListenPort, state.LocalAddr = state.SIPS && state.Secure, target.Port, b.Peer.Local
 		return state, a.findDestinations(ctx, &state, flow{Peer: b.Peer, stream: b.stream}), nil
 	}
-	destinations, state.RouteSet, err = opts.Path.locate(ctx, &a.locator, target)
+	if opts.Allow != nil {
+		destinations, err = a.locator.locateUncached(ctx, target)
+		return state, destinations, err
+	}
+	wait := waitIfUnknown
+	if opts.Impatient {
+		wait = waitBriefly
+	}
+	destinations, state.RouteSet, err = opts.Path.locate(ctx, &a.locator, wait, target)
 	return state, destinations, err
 }
 
 func (d *dialer) buildInvite(f flow) (*sipmsg.Message, error) {
 	c := d.call
-	if d.offer == nil || d.answer != nil || f.Addr != d.peer.Addr {
-		if !d.offerIsOpen {
-			d.offerIsOpen = c.offers.tryBegin()
+	earlyCSeq := c.forks.endForks()
+	if d.offer == nil || earlyCSeq > 0 || f.Addr != d.peer.Addr {
+		media, err := d.opts.Media(f.Peer)
+		if err != nil {
+			return nil, err
 		}
-		if d.offer == nil || f.Addr != d.peer.Addr {
-			media, err := d.opts.Media(f.Peer)
-			if err != nil {
-				return nil, err
-			}
-			c.offers.setMedia(media)
-		}
+		c.offers.setMedia(media)
 		offer, err := c.offers.describe(nil)
 		if err != nil {
 			return nil, fmt.Errorf("ua: create offer: %w", err)
 		}
-		d.peer, d.offer, d.answer = f.Peer, offer, nil
+		d.peer, d.offer = f.Peer, offer
 	}
-	d.rseqs = map[string]int{}
 	c.dialog.setFlow(f)
-	c.dialog.update(func(s *DialogState) { s.Secure = f.Transport == TLS })
+	c.dialog.update(func(s *DialogState) { s.Secure, s.LocalCSeq = f.Transport == TLS, max(s.LocalCSeq, earlyCSeq) })
 	req := d.initial.newRequest("INVITE", c.dialog.nextCSeq())
 	req.Fields = append(req.Fields, c.agent.newContact(f, &d.initial), c.agent.cfg.newAllow(f.Peer), newField("Supported", supportedExtensions))
 	c.timer.addToRequest(req)
@@ -183,88 +184,21 @@ func (d *dialer) buildInvite(f flow) (*sipmsg.Message, error) {
 	return req, nil
 }
 
-// forkState returns the dialog that a response creates.
-func (d *dialer) forkState(tx *clientTx, res *sipmsg.Message) DialogState {
-	state := d.initial
-	state.Peer, state.Transport, state.Secure = tx.flow.Addr, tx.flow.Transport, tx.flow.Transport == TLS
-	state.applyResponse(res)
-	return state
-}
-
-// followFork makes the dialog of a response the call's dialog.
-func (d *dialer) followFork(res *sipmsg.Message) {
-	d.call.dialog.update(func(s *DialogState) {
-		if tagOf(s.Remote) != res.To.Tag() {
-			s.RemoteCSeq = 0
-		}
-		s.applyResponse(res)
-	})
-}
-
-func (d *dialer) handleProvisional(tx *clientTx, res *sipmsg.Message) error {
-	c, tag := d.call, res.To.Tag()
+func (d *dialer) handleProvisional(tx *clientTx, res *sipmsg.Message) {
 	d.progressed = true
-	rseq, reliable := sipmsg.ParseNumber(res.Get("RSeq"))
-	reliable = reliable && tag != "" && res.Contains("Require", "100rel")
-	if reliable {
-		// Retransmitted and reordered responses are ignored (RFC 3262 §4).
-		if last, seen := d.rseqs[tag]; seen && rseq != last+1 || !seen && len(d.rseqs) == maxForks {
-			return nil
-		}
-		d.rseqs[tag] = rseq
+	if progress, earlyMedia := d.call.forks.applyProvisional(tx, res); progress && d.opts.Progress != nil {
+		d.opts.Progress(res.Status, earlyMedia)
 	}
-	if tag != "" {
-		d.followFork(res)
-	}
-	if answer, _ := findSDP(res); answer != nil {
-		// Only a reliable response carries the answer (RFC 3261 §13.2.1). Another one may decline early media.
-		if err := d.acceptAnswer(answer, reliable); err != nil && reliable {
-			return err
-		}
-	}
-	if reliable {
-		state := d.forkState(tx, res)
-		c.agent.spawn(func() {
-			_, _ = c.dialog.sendWithState(c.agent.ctx, state, tx.flow, "PRACK", func(req *sipmsg.Message) {
-				req.Add("RAck", strconv.Itoa(rseq)+" "+formatCSeq(tx.req.CSeq, "INVITE"))
-			})
-		})
-	}
-	if d.opts.Progress != nil {
-		d.opts.Progress(res.Status, d.answer != nil)
-	}
-	return nil
-}
-
-// acceptAnswer applies an answer unless it repeats the previous one or is absent after it. Once a
-// reliable response has carried it, the peer may send offers of its own.
-func (d *dialer) acceptAnswer(answer []byte, reliable bool) error {
-	if d.answer == nil || answer != nil && !bytes.Equal(answer, d.answer) {
-		if err := d.call.offers.accept(answer); err != nil {
-			return &StatusError{Status: 488, Phrase: sipmsg.StatusText(488), Cause: causeIncompatible, Err: err}
-		}
-		d.answer = answer
-	}
-	if reliable && d.offerIsOpen {
-		d.offerIsOpen = false
-		d.call.offers.complete()
-	}
-	return nil
 }
 
 func (d *dialer) confirmDialog(out outcome) error {
 	c := d.call
-	d.followFork(out.res)
-	if out.destination.stream == nil {
-		c.dialog.update(func(s *DialogState) { s.Dialed, s.ServerName = true, out.destination.serverName })
-	}
-	answer, _ := findSDP(out.res)
-	err := d.acceptAnswer(answer, true)
-	if err == nil {
-		c.establish(c.timer.readResponse(out.res))
-	}
+	err := c.forks.confirmFork(out)
 	state, f := c.dialog.snapshot()
-	d.watchAnswers(out.tx, map[string]func(){out.res.To.Tag(): c.dialog.sendACK(state, f, out.tx)})
+	// The handler is in place before the ACK, which the 2xx of another fork may follow at once.
+	sendFirstACK := sync.OnceValue(func() func() { return c.dialog.sendACK(state, f, out.tx) })
+	d.watchAnswers(out.tx, map[string]func(){out.res.To.Tag(): func() { sendFirstACK()() }})
+	sendFirstACK()
 	if err != nil {
 		c.finish(endBadAnswer, true)
 	}
@@ -287,9 +221,9 @@ func (d *dialer) watchAnswers(tx *clientTx, repeatACK map[string]func()) func(*s
 		if repeat := repeatACK[res.To.Tag()]; repeat != nil {
 			repeat()
 		} else if len(repeatACK) < maxForks {
-			state := d.forkState(tx, res)
-			repeatACK[res.To.Tag()] = c.dialog.sendACK(state, tx.flow, tx)
-			c.agent.spawn(func() { _, _ = c.dialog.sendWithState(c.agent.ctx, state, tx.flow, "BYE", func(*sipmsg.Message) {}) })
+			repeatACK[res.To.Tag()] = c.forks.releaseFork(tx, res)
+		} else {
+			c.agent.stats.ignored.Add(1)
 		}
 	}
 	tx.accepted.Store(&handle)

@@ -132,7 +132,7 @@ func (a *Agent) findDestinations(ctx context.Context, s *DialogState, f flow) []
 	fallback.local = s.LocalAddr
 	var destinations []destination
 	if _, err := parseSIPURI(hop.String()); err == nil && a.cfg.Trusted(peer) {
-		destinations, _ = a.locator.locate(ctx, hop)
+		destinations, _ = a.locator.locate(ctx, waitBriefly, hop)
 	}
 	destinations = slices.DeleteFunc(destinations, func(d destination) bool { return !isReachableVia(d.addr.Addr(), peer) })
 	if slices.ContainsFunc(destinations, func(d destination) bool {
@@ -182,6 +182,7 @@ type dialog struct {
 	flow        flow
 	releaseFlow func()
 	closed      bool
+	successor   *dialog // see moveTo
 }
 
 func (d *dialog) snapshot() (DialogState, flow) {
@@ -200,10 +201,23 @@ func (d *dialog) update(change func(*DialogState)) {
 
 func (d *dialog) nextCSeq() (cseq uint32) {
 	d.update(func(s *DialogState) {
+		if d.successor != nil {
+			cseq = d.successor.nextCSeq()
+			return
+		}
 		s.LocalCSeq++
 		cseq = s.LocalCSeq
 	})
 	return cseq
+}
+
+// moveTo continues an early dialog as a confirmed one, which also numbers a PRACK that is still to be sent.
+func (d *dialog) moveTo(confirmed *dialog) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.successor = confirmed
+	confirmed.update(func(s *DialogState) { *s = d.state })
+	confirmed.setFlow(d.flow)
 }
 
 // setFlow makes f the path to the peer and keeps it open.
@@ -247,16 +261,7 @@ func (a *Agent) retainPeer(f flow) (release func()) {
 // send sends a request within the dialog; complete adds headers and a body.
 func (d *dialog) send(ctx context.Context, method string, complete func(*sipmsg.Message)) (outcome, error) {
 	state, f := d.snapshot()
-	out, err := d.sendWithState(ctx, state, f, method, complete)
-	if current, _ := d.snapshot(); current.Local != state.Local {
-		return outcome{}, errReplaced
-	}
-	return out, err
-}
-
-// sendWithState is send for one of the dialogs that a forked INVITE has created.
-func (d *dialog) sendWithState(ctx context.Context, state DialogState, f flow, method string, complete func(*sipmsg.Message)) (outcome, error) {
-	return exchange{
+	out, err := exchange{
 		destinations: d.agent.findDestinations(ctx, &state, f),
 		auth:         d.auth,
 		build: func(f flow) (*sipmsg.Message, error) {
@@ -269,6 +274,10 @@ func (d *dialog) sendWithState(ctx context.Context, state DialogState, f flow, m
 		},
 		unwanted: func(tx *clientTx, _ *sipmsg.Message) { d.sendACK(state, f, tx) },
 	}.run(ctx, d.agent)
+	if current, _ := d.snapshot(); current.Local != state.Local {
+		return outcome{}, errReplaced
+	}
+	return out, err
 }
 
 // sendACK acknowledges a 2xx response to an INVITE (RFC 3261 §13.2.2.4). It returns a function that

@@ -62,6 +62,16 @@ func (o *offerAnswer) accept(answer []byte) error {
 	return nil
 }
 
+func (o *offerAnswer) selectFork(id int, confirm bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if media, ok := o.media.(ForkSelector); ok {
+		if media.SelectFork(id); confirm {
+			media.ConfirmFork()
+		}
+	}
+}
+
 func (o *offerAnswer) tryBegin() bool {
 	select {
 	case <-o.idle:
@@ -72,6 +82,12 @@ func (o *offerAnswer) tryBegin() bool {
 }
 
 func (o *offerAnswer) complete() { notify(o.idle) }
+
+// newRefreshResponse returns the 200 response to a re-INVITE or an UPDATE, without a body.
+func (d *dialog) newRefreshResponse(tx *serverTx) *sipmsg.Message {
+	state, _ := d.snapshot()
+	return tx.newResponse(200, d.agent.newContact(tx.flow, &state), d.agent.cfg.newAllow(tx.flow.Peer), newField("Supported", "timer, replaces"))
+}
 
 // handleRefresh answers a re-INVITE or an UPDATE.
 func (o *offerAnswer) handleRefresh(tx *serverTx) {
@@ -84,8 +100,7 @@ func (o *offerAnswer) handleRefresh(tx *serverTx) {
 	if !ok {
 		return
 	}
-	state, _ := c.dialog.snapshot()
-	res := tx.newResponse(200, c.agent.newContact(tx.flow, &state), c.agent.cfg.newAllow(tx.flow.Peer), newField("Supported", "timer, replaces"))
+	res := c.dialog.newRefreshResponse(tx)
 	invite := tx.req.Method == "INVITE"
 	if invite || offer != nil {
 		if invite && !c.established.Load() || !o.tryBegin() {

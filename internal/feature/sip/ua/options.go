@@ -29,7 +29,7 @@ func (opts *PingOptions) send(ctx context.Context, a *Agent) (Peer, error) {
 	if err != nil {
 		return Peer{}, err
 	}
-	destinations, route, err := opts.Path.locate(ctx, &a.locator, target)
+	destinations, route, err := opts.Path.locate(ctx, &a.locator, waitIfUnknown, target)
 	if err != nil {
 		return Peer{}, err
 	}

@@ -30,9 +30,10 @@ type Path struct {
 
 // Registration is what Register shares with the other requests on its Path.
 type Registration struct {
-	current atomic.Pointer[registeredPath] // nil while not registered
-	refresh chan struct{}
-	renewed chan struct{} // that of the latest registeredPath; only Register uses this field
+	current   atomic.Pointer[registeredPath] // nil while not registered
+	expiresAt atomic.Pointer[time.Time]
+	refresh   chan struct{}
+	renewed   chan struct{} // that of the latest registeredPath; only Register uses this field
 }
 
 type registeredPath struct {
@@ -47,7 +48,14 @@ func NewRegistration() *Registration { return &Registration{refresh: make(chan s
 // Refresh causes an early REGISTER.
 func (r *Registration) Refresh() { notify(r.refresh) }
 
-func (r *Registration) recordSuccess(out outcome) {
+// IsBound reports whether the registrar has the contact. A failed refresh does not remove it (RFC 3261 §10.3).
+func (r *Registration) IsBound() bool {
+	expiresAt := r.expiresAt.Load()
+	return expiresAt != nil && time.Now().Before(*expiresAt)
+}
+
+func (r *Registration) recordSuccess(out outcome, granted time.Duration) {
+	r.expiresAt.Store(new(time.Now().Add(granted)))
 	route := out.res.List("Service-Route")
 	if len(route) > maxServiceRoutes || slices.ContainsFunc(route, func(value string) bool {
 		address, err := sipmsg.ParseAddress(value)
@@ -64,7 +72,7 @@ func (r *Registration) recordSuccess(out outcome) {
 }
 
 func (p Path) findRegistered() *registeredPath {
-	if p.Registration == nil {
+	if p.Registration == nil || !p.Registration.IsBound() {
 		return nil
 	}
 	return p.Registration.current.Load()
@@ -102,12 +110,12 @@ func (p Path) findNextHop(target sipmsg.URI) (hop sipmsg.URI, route []string, er
 
 // locate returns the destinations and the Route of a request other than REGISTER. The server that holds
 // the registration comes first, even if DNS no longer lists it.
-func (p Path) locate(ctx context.Context, l *locator, target sipmsg.URI) ([]destination, []string, error) {
+func (p Path) locate(ctx context.Context, l *locator, wait lookupWait, target sipmsg.URI) ([]destination, []string, error) {
 	hop, route, err := p.findNextHop(target)
 	if err != nil {
 		return nil, nil, err
 	}
-	destinations, err := p.locateServers(ctx, l, hop)
+	destinations, err := p.locateServers(ctx, l, wait, hop)
 	r := p.findRegistered()
 	if r == nil {
 		return destinations, route, err
@@ -122,22 +130,18 @@ func (p Path) locate(ctx context.Context, l *locator, target sipmsg.URI) ([]dest
 
 // locateServers returns the destinations of the next hop and of the backups, those that have just
 // failed last.
-func (p Path) locateServers(ctx context.Context, l *locator, hop sipmsg.URI) ([]destination, error) {
-	destinations, err := l.locate(ctx, hop)
+func (p Path) locateServers(ctx context.Context, l *locator, wait lookupWait, hop sipmsg.URI) ([]destination, error) {
+	uris := []sipmsg.URI{hop}
 	for _, backup := range p.Backups {
 		if uri, _, err := parseNextHop(hop, backup); err == nil {
-			more, _ := l.locate(ctx, uri)
-			destinations = append(destinations, more...)
+			uris = append(uris, uri)
 		}
 	}
-	if len(destinations) == 0 {
-		return nil, err
-	}
-	destinations = slices.Clone(destinations)
+	destinations, err := l.locate(ctx, wait, uris...)
 	for i := range destinations {
 		destinations[i].roots = p.Roots
 	}
-	return l.sortByHealth(destinations), nil
+	return destinations, err
 }
 
 func moveToFront(destinations []destination, first destination) []destination {

@@ -87,6 +87,7 @@ func (a *Agent) bindContext(ctx context.Context) (context.Context, context.Cance
 // maintain registers until ctx is done, and reports whether it ever succeeded.
 func (r *registration) maintain(ctx context.Context) (registered bool) {
 	backoff := run.Backoff{Shortest: minRegisterBackoff, Longest: maxRegisterBackoff}
+	var bound flow // of the last success
 	for ctx.Err() == nil {
 		out, err := r.send(ctx, r.opts.Expires)
 		if minimum := responseSeconds(err, "Min-Expires"); statusOf(err) == 423 && minimum > r.opts.Expires {
@@ -98,23 +99,45 @@ func (r *registration) maintain(ctx context.Context) (registered bool) {
 			break
 		}
 		if err != nil {
-			r.shared.current.Store(nil)
+			// A server that is only overloaded still serves the calls of its registrations.
+			if failure, ok := errors.AsType[*StatusError](err); !ok || failure.Err != nil || failure.Status < 500 {
+				r.shared.current.Store(nil)
+			}
 			r.report(Peer{}, err)
-			select {
-			case <-time.After(max(backoff.Next(0), min(responseSeconds(err, "Retry-After"), time.Hour))):
-			case <-r.shared.refresh:
+			if r.awaitRetry(ctx, bound, max(backoff.Next(0), min(responseSeconds(err, "Retry-After"), time.Hour))) {
 				backoff.Reset()
-			case <-ctx.Done():
 			}
 			continue
 		}
 		backoff.Reset()
-		r.shared.recordSuccess(out)
-		r.report(out.tx.flow.Peer, nil)
 		granted := r.findGrantedTime(out.res)
+		bound = out.tx.flow
+		r.shared.recordSuccess(out, granted)
+		r.report(bound.Peer, nil)
 		r.keepFlowOpen(ctx, out.tx.flow, max(granted/2+rand.N(granted/4+1), time.Second))
 	}
 	return registered
+}
+
+// awaitRetry keeps the flow of an unexpired registration open. It reports whether Refresh has ended the wait.
+func (r *registration) awaitRetry(ctx context.Context, bound flow, delay time.Duration) bool {
+	if bound.Addr.IsValid() && r.shared.IsBound() {
+		defer r.agent.retainPeer(bound)()
+	}
+	for due := time.After(delay); ; {
+		select {
+		case <-time.After(keepaliveInterval):
+			if bound.Addr.IsValid() && r.shared.IsBound() {
+				r.agent.transports.sendKeepalive(bound)
+			}
+		case <-r.shared.refresh:
+			return true
+		case <-due:
+			return false
+		case <-ctx.Done():
+			return false
+		}
+	}
 }
 
 func (r *registration) report(peer Peer, err error) {
@@ -124,7 +147,7 @@ func (r *registration) report(peer Peer, err error) {
 }
 
 func (r *registration) send(ctx context.Context, expires time.Duration) (outcome, error) {
-	destinations, err := r.opts.Path.locateServers(ctx, &r.agent.locator, r.hop)
+	destinations, err := r.opts.Path.locateServers(ctx, &r.agent.locator, waitIfUnknown, r.hop)
 	// A refresh stays with its server until DNS drops it, because moving can end the calls in progress.
 	if current := r.shared.current.Load(); current != nil && (err != nil || expires == 0 || slices.Contains(destinations, current.server)) {
 		destinations = moveToFront(destinations, current.server)

@@ -33,7 +33,7 @@ func findReplaced(tx *serverTx) (replaced *Call, ok bool) {
 	_, earlyOnly := params.Lookup("early-only")
 	c, _ := tx.agent.dialogs.findKey(dialogKey{callID, params.Get("to-tag")}).(*Call)
 	switch {
-	case c == nil || !matchesTag(params.Get("from-tag"), tagOf(c.State().Remote)):
+	case c == nil || !c.hasRemoteTag(params.Get("from-tag")):
 		tx.refuse(481, "Replaces matches no call")
 	case c.ctx.Err() != nil:
 		tx.refuse(603, "the replaced call has ended")
@@ -58,7 +58,7 @@ type DialogID struct {
 func (id DialogID) ExistsIn(a *Agent) bool {
 	switch user := a.dialogs.findKey(dialogKey{id.CallID, id.LocalTag}).(type) {
 	case *Call:
-		return matchesTag(id.RemoteTag, tagOf(user.State().Remote))
+		return user.hasRemoteTag(id.RemoteTag)
 	case *Invite:
 		return matchesTag(id.RemoteTag, user.tx.req.From.Tag())
 	}
@@ -80,6 +80,10 @@ func parseEmbeddedReplaces(headers string) (id *DialogID, ok bool) {
 		id = &DialogID{CallID: callID, LocalTag: params.Get("to-tag"), RemoteTag: params.Get("from-tag")}
 	}
 	return id, true
+}
+
+func (c *Call) hasRemoteTag(tag string) bool {
+	return c.forks.hasEarly(tag) || matchesTag(tag, tagOf(c.State().Remote))
 }
 
 // matchesTag lets 0 stand for the absent tag of an RFC 2543 peer (RFC 3891 §6.1).

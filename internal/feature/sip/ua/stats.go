@@ -18,6 +18,7 @@ type Stats struct {
 	AccountBlocks      uint64 `metric:"account_blocks_total" help:"Times a user name was blocked at a SIP source after wrong passwords."`
 	ConnectionsRefused uint64 `metric:"connections_refused_total" help:"SIP connections refused at a connection limit."`
 	HandshakeFailures  uint64 `metric:"tls_handshake_failures_total" help:"Failed TLS handshakes of incoming SIP connections."`
+	LookupFailures     uint64 `metric:"dns_failures_total" help:"Failed DNS lookups of SIP servers. Requests go to the last known ones."`
 	Connections        int    `metric:"connections" help:"Open SIP connections over TCP and TLS."`
 	Dialogs            int    `metric:"dialogs" help:"Established SIP dialogs."`
 	Bindings           int    `metric:"registrar_bindings" help:"Contacts registered with the registrar."`
@@ -27,7 +28,7 @@ type counters struct {
 	received, sent, malformed, oversized, rateLimited, overloaded, downgrades atomic.Uint64
 	authFailures, blocks, connectionsRefused, handshakeFailures               atomic.Uint64
 	refused, ignored                                                          atomic.Uint64
-	accountBlocks                                                             atomic.Uint64
+	accountBlocks, lookupFailures                                             atomic.Uint64
 	connections, dialogs                                                      atomic.Int64
 }
 
@@ -49,6 +50,7 @@ func (a *Agent) Stats() Stats {
 		AccountBlocks:      c.accountBlocks.Load(),
 		ConnectionsRefused: c.connectionsRefused.Load(),
 		HandshakeFailures:  c.handshakeFailures.Load(),
+		LookupFailures:     c.lookupFailures.Load(),
 		Connections:        int(c.connections.Load()),
 		Dialogs:            int(c.dialogs.Load()),
 		Bindings:           len(a.Bindings("")),

@@ -5,17 +5,21 @@ import { Card, Checkbox, Form, Loaded, Notice, NumberField, TextField, api, comm
 
 const t = consoleText('telephony/extensions');
 
-async function hasEmergencyTrunk(): Promise<boolean> {
-  const [{ emergencyTrunks }, { trunks }] = await Promise.all([api.get('/admin/v1/sip/calling'), api.get('/admin/v1/sip/trunks')]);
-  return trunks.some(({ name = '', disabled }) => !disabled && emergencyTrunks?.includes(name));
+async function findEmergencyProblem(): Promise<'unreachable' | 'unownedCallback' | null> {
+  const [{ emergencyTrunks, emergencyCallback }, { trunks }, { extensions }] = await Promise.all([
+    api.get('/admin/v1/sip/calling'), api.get('/admin/v1/sip/trunks'), api.get('/admin/v1/sip/extensions'),
+  ]);
+  if (!trunks.some(({ name = '', disabled }) => !disabled && emergencyTrunks?.includes(name))) return 'unreachable';
+  return extensions.some(({ number, userState }) => number === emergencyCallback && userState === 'active') ? null : 'unownedCallback';
 }
 
-/** Warns unless an enabled trunk carries emergency calls. */
+/** Warns unless an enabled trunk carries emergency calls, and a user answers the callback number. */
 export function EmergencyNotice(): VNode | null {
-  if (useQuery(hasEmergencyTrunk).data !== false) return null;
+  const problem = useQuery(findEmergencyProblem).data;
+  if (!problem) return null;
   return (
-    <Notice tone="warning" title={t('unreachable')}>
-      <p>{t('unreachableHint')} <a href={pageLink('sip-extensions', 'rules')}>{t('setUpEmergency')}</a></p>
+    <Notice tone="warning" title={t(problem)}>
+      <p>{t(`${problem}Hint`)} <a href={pageLink('sip-extensions', 'rules')}>{t('setUpEmergency')}</a></p>
     </Notice>
   );
 }

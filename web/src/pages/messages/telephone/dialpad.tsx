@@ -4,6 +4,7 @@ import './telephone.css';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { Button } from '../../../ui/components/button';
+import { Checkbox } from '../../../ui/components/fields';
 import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
 import { language } from '../../../ui/i18n';
@@ -17,16 +18,17 @@ import { CallIcon } from './icons';
 import { Keypad } from './keypad';
 import { nameParty } from './labels';
 import type { Line } from './line';
-import { parseDialString } from './number';
+import { parseDialString, withholdNumber } from './number';
 
 export function DialPad({ line }: { line: Line }): VNode | null {
-  const { extension, number, emergency } = useStore(line.info);
+  const { extension, number, emergency, emergencyPattern } = useStore(line.info);
   const [text, setText] = useState('');
+  const [withheld, setWithheld] = useState(false);
   const isInCall = useSelector(() => line.hasActiveCall); // the dial pad would be mistaken for the call's keypad
   if (!extension || isInCall) return null;
   const submit = (event: Event): void => {
     event.preventDefault();
-    void line.dial(text);
+    void line.dial(withheld ? withholdNumber(text, emergencyPattern) : text);
     setText('');
   };
   return (
@@ -43,6 +45,7 @@ export function DialPad({ line }: { line: Line }): VNode | null {
         <Button type="submit" variant="primary" icon="telephone" action="dial" disabled={!parseDialString(text).number}>{d('dial')}</Button>
         <button type="button" class="plain" data-action="erase" aria-label={d('erase')} title={d('erase')} onClick={() => setText(text.slice(0, -1))}><CallIcon name="erase" /></button>
       </div>
+      <Checkbox name="withhold" label={d('withhold')} value={withheld} onChange={setWithheld} />
       <p class={emergency ? 'help' : 'help warn'}>{d(emergency ? 'emergencyLocation' : 'noEmergency')}</p>
     </form>
   );

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseStatus } from './control';
-import { parseDialString } from './number';
+import { parseDialString, withholdNumber } from './number';
 
 test.each([
   ['\u202a+1 (202) 555‑0100\u202c', '+12025550100', ''],
@@ -12,6 +12,11 @@ test.each([
   [',1', '', ',1'],
 ])('parseDialString reads %s', (text, number, keys) => {
   expect(parseDialString(text)).toEqual({ number, keys });
+});
+
+test('withholdNumber prefixes only ordinary numbers', () => {
+  expect(withholdNumber('+1 (202) 555-0100,1')).toBe('*67+12025550100,1');
+  for (const text of ['911', '*67201', 'lobby', '1@example.com', '']) expect(withholdNumber(text)).toBe(text);
 });
 
 test('parseStatus validates each field', () => {

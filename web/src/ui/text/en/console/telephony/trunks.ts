@@ -90,7 +90,7 @@ export default {
   shortCalls: 'Short calls in 10 minutes',
   sequentialCalls: 'Sequential numbers in 10 minutes',
   forbiddenCalls: 'Denied attempts in 10 minutes',
-  destinationMeetings: 'Meetings calling one number per hour',
+  destinationMeetings: 'Anonymous hosts calling one number per hour',
   blockMinutes: 'Block duration in minutes (0 only alerts)',
 
   addBlock: 'Add block',

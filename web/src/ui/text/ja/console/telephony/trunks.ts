@@ -92,7 +92,7 @@ export default {
   shortCalls: '10 分間の短時間通話数',
   sequentialCalls: '10 分間の連番への発信数',
   forbiddenCalls: '10 分間の禁止先への発信数',
-  destinationMeetings: '同じ番号に発信する会議数（1 時間）',
+  destinationMeetings: '同じ番号に発信する匿名ホスト数（1 時間）',
   blockMinutes: 'ブロック時間（分、0 は通知のみ）',
 
   addBlock: 'ブロックを追加',

@@ -1,0 +1,31 @@
+package dialplan
+
+import "testing"
+
+func TestCutPrivacyPrefix(t *testing.T) {
+	for _, tt := range []struct{ input, region, outside, want string }{
+		{"*67+14155550188", "US", "", "+14155550188"},
+		{"*6794155550188", "US", "9", "94155550188"},
+		{"9*674155550188,1", "US", "9", "94155550188,1"},
+		{"#31#030123456", "DE", "", "030123456"},
+		{"01840312345678,1", "JP", "0", "00312345678,1"},
+		{"18409012345678", "JP", "", "09012345678"},
+		{"0184221234", "JP", "0", "0184221234"},
+		{"1840", "JP", "", "1840"},
+		{"18405550188", "US", "", "18405550188"},
+		{"*67", "US", "", "*67"},
+	} {
+		if got, withheld := CutPrivacyPrefix(tt.input, tt.region, tt.outside); got != tt.want || withheld != (tt.want != tt.input) {
+			t.Errorf("%+v: got %q, %v", tt, got, withheld)
+		}
+	}
+}
+
+func FuzzCutPrivacyPrefix(f *testing.F) {
+	f.Add("9*67110")
+	f.Fuzz(func(t *testing.T, input string) {
+		if got, withheld := CutPrivacyPrefix(input, "JP", "9"); withheld == (got == input) || withheld && got == "" {
+			t.Errorf("got %q, %v", got, withheld)
+		}
+	})
+}

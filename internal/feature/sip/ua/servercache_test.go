@@ -1,0 +1,84 @@
+package ua
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/lab/must"
+)
+
+// funcResolver has an address for every host, and gets its SRV records from a function.
+type funcResolver struct {
+	testResolver
+	lookUp func(context.Context) ([]*net.SRV, error)
+}
+
+func (r funcResolver) LookupSRV(ctx context.Context, _, _, _ string) (string, []*net.SRV, error) {
+	records, err := r.lookUp(ctx)
+	return "", records, err
+}
+
+func TestCallWhileDNSIsSilent(t *testing.T) {
+	var silent atomic.Bool
+	var carrier atomic.Pointer[netip.AddrPort]
+	cfg := Config{Trusted: trustAll, ServersFile: filepath.Join(t.TempDir(), "servers")}
+	must.Succeed(t, os.WriteFile(cfg.ServersFile, []byte("damaged"), 0o600))
+	cfg.Resolver = funcResolver{testResolver{t: t}, func(ctx context.Context) ([]*net.SRV, error) {
+		if silent.Load() {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}
+		return srvRecords(*carrier.Load()), nil
+	}}
+	a := startAgent(t, cfg)
+	p := connectPeer(t, a, UDP)
+	carrier.Store(new(addrPort(p.conn.LocalAddr())))
+	must.Get(a.Resolve(t.Context(), "sip:carrier.test"))(t)
+	silent.Store(true)
+	for range 2 {
+		ended := inBackground(func() error {
+			path := Path{Backups: []string{"sip:backup.test"}}
+			call, err := a.Dial(t.Context(), DialOptions{URI: "sip:911@carrier.test", Path: path, Media: newTestMedia("caller").provide})
+			if err == nil {
+				call.Hangup(t.Context(), 16, "")
+			}
+			return err
+		})
+		p.reply(p.expect("INVITE"), 200, "sdp: answer", "Record-Route: <sip:"+newToken()+".test;lr>")
+		p.expect("ACK")
+		p.reply(p.expect("BYE"), 200)
+		wantStatus(t, await(t, ended), 0)
+		cfg.Listen = a.Addr(UDP).String()
+		a.Close()
+		a = startAgent(t, cfg)
+	}
+}
+
+func TestKnownServersFollowDNS(t *testing.T) {
+	type step struct {
+		records []*net.SRV
+		err     error
+		want    uint16
+	}
+	var current step
+	a := startAgent(t, Config{Resolver: funcResolver{testResolver{t: t}, func(context.Context) ([]*net.SRV, error) { return current.records, current.err }}})
+	for _, current = range []step{
+		{records: []*net.SRV{{Target: "a.test.", Port: 7000}}, want: 7000},
+		{err: &net.DNSError{IsTimeout: true}, want: 7000},
+		{records: []*net.SRV{{Target: "missing.test.", Port: 7001}}, want: 7000},
+		{records: []*net.SRV{{Target: "b.test.", Port: 7002}}, want: 7002},
+		{err: &net.DNSError{IsNotFound: true}, want: 5060},
+	} {
+		if got := must.Get(a.Resolve(t.Context(), "sip:carrier.test"))(t); len(got) != 1 || got[0].Port() != current.want {
+			t.Errorf("%+v: got %v", current, got)
+		}
+	}
+	if got := a.Stats().LookupFailures; got != 2 {
+		t.Errorf("counted %d failures", got)
+	}
+}
