@@ -1,2 +1,0 @@
-
-import"./playerdialog-DzlaaPXm.js";import{En as e,Jn as t,ur as n}from"./index-ClQIy1yd.js";import{n as r,t as i}from"./recordinglist-BcuwNM1B.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?t(e,{name:`recordings`,title:n(`recordings.title`),onClose:()=>a.dialog(``),children:t(i,{model:s})}):null}export{a as RecordingsDialog};

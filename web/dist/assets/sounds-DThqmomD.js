@@ -1,2 +1,0 @@
-
-export{n as playSound}from"./sounds-D34HYBA6.js";

@@ -1,2 +1,0 @@
-
-export{r as StartScreen}from"./startscreen-B4PB_9tj.js";
