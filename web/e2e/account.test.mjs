@@ -241,7 +241,7 @@ test('account holders are verified, and a guest who takes the name of one is not
   await bob.page.goto(`${server.url}/m/${room}?lang=en`)
   await until('Bob can join', () => bob.do(() => window.sotto?.account.state.user && window.sotto.state.screen === 'preview' && !document.querySelector('[data-action=join]').disabled))
   await bob.do(() => document.querySelector('[data-action=join]').click())
-  await tileBadges(guest, ['Alice Moreau (you): guest', 'Alice Moreau: verified', 'Bob Berg: verified'])
+  await tileBadges(guest, ['Alice Moreau (you): ', 'Alice Moreau: verified', 'Bob Berg: verified'])
   await tileBadges(bob, ['Alice Moreau: guest', 'Alice Moreau: verified', 'Bob Berg (you): verified'])
   const aliceId = await alice.do(() => window.sotto.state.me)
   assert.equal(await guest.page.getAttribute(`.tile[data-participant="${aliceId}"] .identity`, 'aria-label'), 'Verified by localhost as Alice Moreau (alice@localhost).')
@@ -262,7 +262,7 @@ test('account holders are verified, and a guest who takes the name of one is not
 
 test('nobody is verified by another identity service than the link names', { timeout: 300_000, skip: unless('identity') }, async () => {
   const guest = await cr.person('Guest', link(server, room, 'Guest', `#id=${'A'.repeat(22)}`), small)
-  await tileBadges(guest, ['Alice Moreau: unverified', 'Guest (you): guest'])
+  await tileBadges(guest, ['Alice Moreau: unverified', 'Guest (you): '])
   await guest.page.click('[data-action=encryption]')
   assert.match(await guest.page.textContent('.identity-service'), /is not the one that your invite link/)
   await guest.do(() => window.sotto.leave())

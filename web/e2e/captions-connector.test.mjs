@@ -70,7 +70,7 @@ test('a host admits the connector, and everyone reads the speech under its speak
   const [{ connector }] = await listConnectors(kei)
   assert.deepEqual([connector.kind, connector.destination, connector.certification.state], ['captions', '127.0.0.1', 'certified'])
   await ann.do(() => window.sotto.panel('people'))
-  await see(ann, '.people li:has-text("Captions connector"):has-text("127.0.0.1")')
+  await see(ann, '.people li:has-text("Captions service"):has-text("127.0.0.1")')
   assert.equal(await ann.page.isVisible('.recording-mark.broadcast'), false)
   await checkScreen(ann, 'captioner-running')
 })

@@ -99,7 +99,7 @@ test('a certified connector needs no question, and the dialog says whose word th
   await chat(ben, 'from Ben')
   await until('the caller reads Ben', () => caller.read.includes('from Ben'))
   await ben.do(() => window.sotto.state.panel || window.sotto.panel('people'))
-  await ben.page.waitForSelector('.person-notes:has-text("Connector certified by localhost")')
+  await ben.page.waitForSelector('.person-notes:has-text("Service certified by localhost")')
   await ben.page.click('.lock')
   assert.match(await ben.page.textContent('.certification'), /localhost certifies it as a telephone gateway.*Only the meeting server names/)
   await shot(ben, 'certified')

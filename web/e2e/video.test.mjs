@@ -114,7 +114,7 @@ test('after an upgrade and the loss of the connector\'s key, Try again has anoth
   await startConnector('second')
   await approve()
   const row = await openNewestRecording(ann)
-  await row.getByText('No recording connector has the key').waitFor()
+  await row.getByText('No recording service has the key').waitFor()
   await shot('recorder-key-lost.png')
   await row.locator('[data-action=retry-video]').click()
   const seconds = describeVideo(await downloadVideo(ann, row, join(scratch, 'second.mp4')), [ann, ben])

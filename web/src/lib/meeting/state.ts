@@ -199,10 +199,13 @@ const notRecorded: RecordingState = { active: false, since: 0, by: '' };
 const open: Door = { lobby: false, locked: false };
 const together: BreakoutState = { rooms: [], endsAt: 0 };
 
+/** The value of `devices` until the browser has listed them. */
+export const unlistedDevices: Devices = { microphone: [], camera: [], speaker: [] };
+
 export function initialState(name: string, language: string, look = plainLook): State {
   return {
     screen: 'start', page: 'mine', room: '', linkedRoom: '', name, busy: '', problem: '', needsOwner: false, over: 'left',
-    devices: { microphone: [], camera: [], speaker: [] }, code: '', when: null, scheduled: null, planned: null, lobby: '', unencryptedWait: '', lobbyDisconnected: false, retryInSeconds: 0,
+    devices: unlistedDevices, code: '', when: null, scheduled: null, planned: null, lobby: '', unencryptedWait: '', lobbyDisconnected: false, retryInSeconds: 0,
     me: '', role: 'participant', people: [], slots: [], speaker: '', spoke: '', encryption: initialEncryption, consent: initialConsent,
     application: null,
     recording: notRecorded, ...noRecordingWarnings, canRecord: false, recordingBusy: false, door: open, guard: null, knocks: [], dialIn: {}, calls: [],

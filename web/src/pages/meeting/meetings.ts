@@ -33,6 +33,8 @@ interface MeetingsContext extends ControllerContext {
 export class Meetings {
   /** Loaded for a signed-in user. */
   invitations: InvitationList | undefined;
+  /** The instant meeting that this page created last. */
+  newRoom = '';
   private readonly app: MeetingsContext;
   private readonly accountSchedule: AccountSchedule;
   private account = '';
@@ -46,6 +48,7 @@ export class Meetings {
   async start(ownerToken = '', personal = false): Promise<void> {
     const meeting = await this.open({ personal }, ownerToken);
     if (!meeting) return;
+    if (!personal) this.newRoom = meeting.room;
     this.free();
     await this.app.go(meeting.room);
   }

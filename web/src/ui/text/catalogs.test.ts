@@ -24,3 +24,7 @@ test.each(Object.keys(languages))('%s has every text, with the same placeholders
   expect(listTexts(language).filter(([, text]) => text.trim() === '')).toEqual([]);
   expect(listPlaceholders(language)).toEqual(listPlaceholders('en'));
 });
+
+test.each(Object.keys(languages))('%s keeps the terms of operators in the console', (language) => {
+  expect(listTexts(language).filter(([key, text]) => !key.startsWith('console/') && /connector|officer|KMS|コネクタ|オフィサ/i.test(text))).toEqual([]);
+});

@@ -1,5 +1,6 @@
 // The entries of the control bar's menus.
 
+import { canChangeSettings, openConsole } from '../../../lib/adminconsole';
 import { hostToken } from '../../../lib/hosttokens';
 import type { Devices } from '../../../lib/meeting/media';
 import { isAllowed } from '../../../lib/meeting/permissions';
@@ -56,7 +57,7 @@ interface ViewActions {
 
 export function listMoreActions(app: App, view: ViewActions): MenuEntry[] {
   const { state } = app;
-  const entries = [...listViewActions(app, view), ...listRecordingActions(app, state)];
+  const entries = [...listViewActions(app, view), ...listRecordingActions(app, state), ...listDisabledFeatures(app, state)];
   if (state.hasWhiteboard && isAllowed(state, 'readChat')) entries.unshift(createItem('whiteboard', 'board', t('board.title'), () => isBoardOpen.set(true)));
   if (isAllowed(state, 'readChat')) entries.unshift(createItem('polls', 'poll', t('poll.title'), () => app.panel('polls')));
   if (state.role === 'host') entries.push(null, ...listHostActions(app, state), createItem('breakouts', 'tiles', t('breakout.title'), () => app.dialog('breakouts')));
@@ -94,6 +95,16 @@ function listRecordingActions(app: App, { role, room, canRecord, recording, reco
   if (canRecord && (hostToken(room) || (isHost && app.account.state.user))) entries.push(createItem('recordings', 'play', t('recordings.title'), () => app.dialog('recordings')));
   if (isHost && app.streaming.available && hostToken(room) && app.account.allows('broadcasts')) entries.push(createItem('stream', 'broadcast', t('stream.title'), () => app.dialog('stream')));
   return entries;
+}
+
+/** Leads an administrator who hosts the meeting to the settings of features that are off. */
+function listDisabledFeatures(app: App, { role, canRecord, hasWhiteboard }: State): MenuEntry[] {
+  if (role !== 'host' || !canChangeSettings(app.account)) return [];
+  const items: MenuItem[] = [];
+  if (!canRecord) items.push(createItem('enable-recording', 'record', t('control.record.start'), () => openConsole('setup')));
+  if (!hasWhiteboard) items.push(createItem('enable-whiteboard', 'board', t('board.title'), () => openConsole('policies/features')));
+  if (!app.streaming.available) items.push(createItem('enable-streaming', 'broadcast', t('stream.title'), () => openConsole('settings-streaming')));
+  return items.map((item) => ({ ...item, note: t('feature.off') }));
 }
 
 /** The admission policy, and the actions that apply to all other participants. */

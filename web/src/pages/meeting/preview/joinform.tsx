@@ -80,13 +80,13 @@ export function JoinForm({ app, state }: ViewProps): VNode {
       {isWaiting(state) && <Button action="stop-waiting" onClick={() => app.stopWaiting()}>{t('people.remove.no')}</Button>}
       {!state.application && <Button icon="link" action="copy" onClick={() => void app.meetings.copyLink()}>{t('people.invite')}</Button>}
       <ErrorBoundary><DialInButton app={app} state={state} /></ErrorBoundary>
-      {!!hostToken(state.room) && <Button small action="reset-links" onClick={() => askToResetLinks(app)}>{t('links.reset')}</Button>}
+      {!!hostToken(state.room) && state.room !== app.meetings.newRoom && <Button small action="reset-links" onClick={() => askToResetLinks(app)}>{t('links.reset')}</Button>}
       {account.user && !!hostToken(state.room) && <Button small action="manage-room" onClick={() => openRoomsDialog(app, state.room)}>{t('rooms.manage')}</Button>}
     </form>
   );
 }
 
-function MeetingSummary({ state: { scheduled, when, application, code, room } }: { state: State }): VNode {
+function MeetingSummary({ state: { scheduled, when, application, code } }: { state: State }): VNode {
   const time = scheduled ?? when;
   return (
     <div>
@@ -98,7 +98,7 @@ function MeetingSummary({ state: { scheduled, when, application, code, room } }:
           <span><span>{period(time)}</span>{scheduled?.series && <span class="series">{describeSeries(scheduled.series)}</span>}</span>
         </p>
       )}
-      {!application && <p class="code">{t('pre.room', { room: code || room })}</p>}
+      {!application && code && <p class="code">{t('pre.room', { room: code })}</p>}
     </div>
   );
 }

@@ -3,6 +3,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Devices } from '../../../lib/meeting/media';
+import { unlistedDevices } from '../../../lib/meeting/state';
 import { preference } from '../../../lib/settings';
 import { Button } from '../../../ui/components/button';
 import { Checkbox, SelectField } from '../../../ui/components/fields';
@@ -18,7 +19,7 @@ export function DeviceSelect({ app, state, kind, idPrefix }: ViewProps & { kind:
   const devices = state.devices[kind];
   const openId = kind === 'speaker' ? '' : app.media.device(kind);
   const options = devices.map((device, i): [string, string] => [device.id, device.label || t('device.unnamed', { kind: label, number: i + 1 })]);
-  if (devices.length === 0) options.push(['', t('device.none')]);
+  if (devices.length === 0) options.push(['', t(state.devices === unlistedDevices ? 'device.searching' : 'device.none')]);
   else if (!openId && !devices.some(({ id }) => id === 'default')) options.unshift(['', t('device.default')]);
   const wantedId = pendingId ?? (openId || preference(kind));
   const selected = options.find(([id]) => id === wantedId) ?? options[0];

@@ -77,7 +77,7 @@ export const TileOverlay = memo((tile: TileOverlayProps) => {
       <div class="plate">
         {isPerson && !tile.connector && (tile.muted || withheld) && <StatusIcon class="plate-muted" icon="micOff" label={t('meeting.muted')} />}
         <bdi class="plate-name" title={name}>{name}</bdi>
-        <IdentityBadge identity={describeIdentity(member, rosterName, encryptionMode)} showMismatch />
+        <IdentityBadge identity={tile.self && !member?.identity ? null : describeIdentity(member, rosterName, encryptionMode)} showMismatch />
         {quality !== 'good' && weakLink && (
           <StatusIcon class="plate-quality" data-grade={quality} icon={quality === 'fair' ? 'signalFair' : 'signalPoor'} label={t(`quality.${quality}.${weakLink}`)} />
         )}

@@ -24,7 +24,7 @@ import type { ViewProps } from '../viewprops';
 import { NameField, OwnerTokenField } from './fields';
 import { Illustration } from './illustration';
 
-const highlights = [['link', 'start.point.link'], ['home', 'start.point.yours'], ['sound', 'start.point.clear']] as const;
+const highlights = [['link', 'start.point.link'], ['home', 'start.point.yours'], ['lock', 'start.point.encrypted']] as const;
 
 export function StartScreen({ app, state }: ViewProps): VNode {
   const upcoming = app.meetings.listUpcoming();

@@ -87,7 +87,7 @@ export default {
   clientId: 'Client ID',
   clientSecret: 'Client secret',
   'clientSecret.help': 'Enter these values in the application’s OAuth settings.',
-  confirmationCode: 'Confirmation code for the KMS officers',
+  confirmationCode: 'Confirmation code for your organization’s approvers',
   replaceSecret: 'Replace secret',
   'replaceSecret.title': 'Replace the client secret of {app}?',
   'replaceSecret.text': 'The current secret stops working at once.',

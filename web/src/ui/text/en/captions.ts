@@ -12,7 +12,7 @@ export default {
   'captions.model.downloading': 'Your browser is downloading this language. Keep this dialog open, or turn the setting on again later.',
   'captions.model.failed': 'Your browser could not download this language.',
   'captions.model.unavailable': 'Your browser cannot recognize this language on this device.',
-  'captions.unsupported': 'This browser cannot recognize speech on the device. Your speech is captioned only if a host starts the captions connector.',
+  'captions.unsupported': 'This browser cannot recognize speech on the device. Your speech is captioned only if a host starts the captions service.',
   'captions.forbidden': 'The organization does not allow you to make captions.',
   'captions.failed': 'This device has stopped captioning your speech. Turn it on again in the caption settings.',
   'captions.wanted': 'A participant uses captions, but your speech has none.',

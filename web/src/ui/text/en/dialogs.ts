@@ -77,8 +77,8 @@ export default {
   'stream.layout.grid': 'Grid',
   'stream.layout.speaker': 'Active speaker',
   'stream.help': 'The stream shows the participants of the main room with their names, and shared screens large. Everyone sees where it goes.',
-  'stream.help.encrypted': 'The meeting stays encrypted. Only your organization’s streaming connector gets its keys and your stream key. The destination receives it unencrypted.',
-  'stream.unapproved.required': 'This meeting requires end-to-end encryption, and no approved streaming connector serves this destination. Ask your administrator.',
+  'stream.help.encrypted': 'The meeting stays encrypted. Only your organization’s stream relay gets its keys and your stream key. The destination receives it unencrypted.',
+  'stream.unapproved.required': 'This meeting requires end-to-end encryption, and no approved stream relay serves this destination. Ask your administrator.',
   'stream.zeroTrust': 'A Zero-Trust meeting cannot be streamed.',
-  'viewerLink.blocks.stream': 'No approved streaming connector serves this destination. To stream without end-to-end encryption, first revoke the viewer link in the participant list.',
+  'viewerLink.blocks.stream': 'No approved stream relay serves this destination. To stream without end-to-end encryption, first revoke the viewer link in the participant list.',
 };

@@ -1,6 +1,6 @@
 export default {
-  'app.tagline': 'Video meetings on your own server.',
-  'app.lead': 'Talk, see each other and share your screen, with nothing to install.',
+  'app.tagline': 'Encrypted meetings and messaging.',
+  'app.lead': 'Sotto brings video meetings and team chat to your browser, from your own server.',
   'start.new': 'New meeting',
   'start.creating': 'Creating…',
   'start.later': 'Schedule a meeting',
@@ -18,7 +18,7 @@ export default {
   'start.link.foreign': 'This link is for another server. This client connects only to {host}.',
   'start.point.link': 'One link to join',
   'start.point.yours': 'Runs on your own server',
-  'start.point.clear': 'Clear audio first',
+  'start.point.encrypted': 'End-to-end encrypted meetings',
   'plan.new': 'Schedule a meeting',
   'plan.title': 'Title',
   'plan.title.placeholder': 'Add a title',

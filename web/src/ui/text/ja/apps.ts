@@ -89,7 +89,7 @@ export default {
   clientId: 'クライアント ID',
   clientSecret: 'クライアントシークレット',
   'clientSecret.help': '次の値をアプリの OAuth 設定に入力してください。',
-  confirmationCode: 'KMS のオフィサーに伝える確認コード',
+  confirmationCode: '組織の承認担当者に伝える確認コード',
   replaceSecret: 'シークレットを再発行',
   'replaceSecret.title': '{app} のクライアントシークレットを再発行しますか？',
   'replaceSecret.text': '現在のシークレットは直ちに使用できなくなります。',

@@ -1,8 +1,8 @@
 import type english from '../en/start';
 
 export default {
-  'app.tagline': 'ビデオ会議を、\n自分のサーバーで。',
-  'app.lead': '通話も画面共有もブラウザーだけで。インストールは不要です。',
+  'app.tagline': '会議もチャットも、\n暗号化で守る。',
+  'app.lead': 'Sotto は、自分のサーバーで動くビデオ会議とチームチャットです。ブラウザーだけで使えます。',
   'start.new': '新しい会議',
   'start.creating': '準備中…',
   'start.later': '会議を予約',
@@ -20,7 +20,7 @@ export default {
   'start.link.foreign': 'これは別のサーバーのリンクです。このクライアントは {host} にのみ接続します。',
   'start.point.link': 'リンクを送るだけ',
   'start.point.yours': '自分のサーバーで運用',
-  'start.point.clear': 'クリアな音声',
+  'start.point.encrypted': '会議はエンドツーエンド暗号化',
   'plan.new': '会議を予約',
   'plan.title': '件名',
   'plan.title.placeholder': '件名を追加',

@@ -1,7 +1,7 @@
 // The certificates of connectors.
 
 export default {
-  'certificate.certified': 'Connector certified by {organization}',
+  'certificate.certified': 'Service certified by {organization}',
   'certificate.checking': 'Checking its certificate…',
   'certificate.uncertified': 'Not certified',
   'certificate.invalid': 'Invalid certificate',
@@ -13,8 +13,8 @@ export default {
   'certificate.basis.server': 'Only the meeting server names that organization. To check it, compare its fingerprint with someone you know who is signed in.',
   'certificate.kind.recorder': 'recorder',
   'certificate.kind.telephone': 'telephone gateway',
-  'certificate.kind.streaming': 'streaming connector',
-  'certificate.kind.captions': 'captions connector',
+  'certificate.kind.streaming': 'stream relay',
+  'certificate.kind.captions': 'captions service',
   'certificate.kind.viewers': 'viewer link',
   'certificate.kind.unknown': 'service of an unknown kind',
   'certificate.paused': 'Your audio, video and chat are paused while that service has the keys.',
@@ -26,5 +26,5 @@ export default {
   'consent.uncertified.cause': 'A {kind} (“{name}”) has the meeting’s keys, but no certificate from the organization that can be verified.',
   'e2ee.alarm.certificate': 'The service “{name}” presented an invalid certificate.',
   'error.connector_uncertified': 'The key was not handed over because the service is not certified.',
-  'hint.connector_uncertified': 'Ask the server’s administrator to approve the connector.',
+  'hint.connector_uncertified': 'Ask the server’s administrator to approve the service.',
 };

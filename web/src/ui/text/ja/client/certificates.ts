@@ -1,7 +1,7 @@
 import type english from '../../en/client/certificates';
 
 export default {
-  'certificate.certified': '{organization} 認定のコネクター',
+  'certificate.certified': '{organization} 認定のサービス',
   'certificate.checking': '証明書を確認しています…',
   'certificate.uncertified': '未認定',
   'certificate.invalid': '証明書が無効です',
@@ -13,8 +13,8 @@ export default {
   'certificate.basis.server': 'この組織は会議サーバーが指定したものです。本物かどうかは、サインイン中の知り合いとフィンガープリントを照合すると確かめられます。',
   'certificate.kind.recorder': 'レコーダー',
   'certificate.kind.telephone': '電話ゲートウェイ',
-  'certificate.kind.streaming': '配信コネクター',
-  'certificate.kind.captions': '字幕コネクター',
+  'certificate.kind.streaming': '配信中継サービス',
+  'certificate.kind.captions': '字幕サービス',
   'certificate.kind.viewers': '視聴リンク',
   'certificate.kind.unknown': '種類が不明なサービス',
   'certificate.paused': 'このサービスが鍵を持っている間は、音声、映像、チャットの送信を停止します。',
@@ -26,5 +26,5 @@ export default {
   'consent.uncertified.cause': '{kind}（{name}）が会議の鍵を持っていますが、組織の証明書を確認できません。',
   'e2ee.alarm.certificate': 'サービス「{name}」が無効な証明書を提示しました。',
   'error.connector_uncertified': 'サービスが認定されていないため、鍵は渡されませんでした。',
-  'hint.connector_uncertified': 'サーバーの管理者にコネクターの承認を依頼してください。',
+  'hint.connector_uncertified': 'サーバーの管理者にサービスの承認を依頼してください。',
 } satisfies typeof english;
