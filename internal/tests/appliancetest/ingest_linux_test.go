@@ -74,6 +74,7 @@ func TestRTMPEncoderPlays(t *testing.T) {
 		r := startEncoder(t, a, address, "preferred", nil)
 		host := r.join(r.HostToken, meeting.E2EEPreferred)
 		r.awaitKnock(host)
+		a.AwaitLog(t, "encoder not admitted yet")
 		r.setPolicy("off")
 		r.awaitMedia(host, false)
 	})
@@ -119,7 +120,7 @@ type encoderRoom struct {
 	encoder   *lab.Process
 }
 
-// startEncoder opens a room, calls prepare unless it is nil, and starts ffmpeg.
+// startEncoder opens a room, calls prepare unless it is nil, and starts ffmpeg, which sends only one key frame.
 func startEncoder(t *testing.T, a *appliancelab.Appliance, address, policy string, prepare func(*encoderRoom)) *encoderRoom {
 	r := &encoderRoom{t: t, appliance: a}
 	must.Succeed(t, json.Unmarshal([]byte(a.ExpectCtl(t, 0, "", "--json", "conferences", "open", "--encryption", policy)), r))
@@ -127,7 +128,7 @@ func startEncoder(t *testing.T, a *appliancelab.Appliance, address, policy strin
 	if prepare != nil {
 		prepare(r)
 	}
-	args := strings.Fields("-nostdin -v warning -re -f lavfi -i testsrc=size=160x90:rate=15 -f lavfi -i sine -c:v libx264 -preset ultrafast -pix_fmt yuv420p -g 15 -c:a aac -f flv")
+	args := strings.Fields("-nostdin -v warning -re -f lavfi -i testsrc=size=160x90:rate=15 -f lavfi -i sine -c:v libx264 -preset ultrafast -pix_fmt yuv420p -g 9999 -c:a aac -f flv")
 	r.encoder = lab.StartProcess(t, nil, exec.Command("ffmpeg", append(args, "rtmp://"+address+"/"+r.Room+"/"+r.Token)...))
 	return r
 }

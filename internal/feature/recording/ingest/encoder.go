@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	admissionTimeout = 10 * time.Minute
-	leaveTimeout     = time.Second
+	admissionTimeout   = 10 * time.Minute
+	waitingNoticeDelay = 3 * time.Second
+	leaveTimeout       = time.Second
 	// silenceTimeout ends an encoder that has vanished.
 	silenceTimeout = 20 * time.Second
 
@@ -77,7 +78,11 @@ func (e *encoder) attend() {
 	defer cancel()
 	cfg := client.Config{Name: e.Name, E2EE: client.E2EEPreferred, Knock: true, Rejoin: true, Logger: e.cfg.Log}
 	cfg.Internal.Connector = member
+	notice := time.AfterFunc(waitingNoticeDelay, func() {
+		e.cfg.Log.Info("encoder not admitted yet: unless the room's encryption is off, a host must admit it", slog.String("room", e.Ticket.Room))
+	})
 	c, err := e.cfg.Link.Join(ctx, e.Ticket, cfg)
+	notice.Stop()
 	if err != nil {
 		e.end(fmt.Errorf("join the meeting: %w", err))
 		return

@@ -20,9 +20,13 @@ const (
 	playoutDelay = 400 * time.Millisecond
 	// maxLead is how far an encoder's timestamps may jump ahead.
 	maxLead = 10 * time.Second
+	// maxBacklog is the number of bytes of a track that wait for the admission.
+	maxBacklog = 4 << 20
 
 	audioTag, videoTag = 8, 9
 )
+
+var errCodecs = errors.New("the codecs must be H.264, and AAC or MP3")
 
 // flvTag is an audio or video tag of the FLV specification, version 10.1, annex E.
 type flvTag struct {
@@ -46,7 +50,7 @@ func convertMessage(m message.Message) (flvTag, error) {
 	default:
 		return flvTag{}, nil
 	}
-	return flvTag{}, errors.New("the codecs must be H.264, and AAC or MP3")
+	return flvTag{}, errCodecs
 }
 
 func convertVideo(m *message.Video) (flvTag, error) {
@@ -92,9 +96,32 @@ type flvDemuxer struct {
 	encoder *encoder
 	ffmpeg  *compose.FFmpeg
 	origin  time.Time // of the stream's timestamps
-	tracks  [2]struct {
-		config     flvTag
-		transcoder *compose.Transcoder
+	tracks  [2]flvTrack
+}
+
+type flvTrack struct {
+	config     flvTag
+	transcoder *compose.Transcoder
+	// Until the encoder is admitted, backlog is an FLV stream that begins with the last key frame, first. RTMP
+	// cannot request another one.
+	backlog []byte
+	first   flvTag
+}
+
+func (t *flvTrack) extendBacklog(tag flvTag) {
+	switch {
+	case tag.isConfig:
+		t.config, t.backlog = tag, nil
+	case tag.isStarter:
+		flags := map[byte]byte{audioTag: 4, videoTag: 1}[tag.kind]
+		if t.first, t.backlog = tag, []byte{'F', 'L', 'V', 1, flags, 0, 0, 0, 9, 0, 0, 0, 0}; t.config.isConfig {
+			t.backlog = append(t.backlog, t.config.encode(tag.dts)...)
+		}
+	case len(t.backlog)+len(tag.body) > maxBacklog:
+		t.backlog = nil
+	}
+	if t.backlog != nil {
+		t.backlog = append(t.backlog, tag.encode(tag.dts)...)
 	}
 }
 
@@ -104,24 +131,20 @@ func (d *flvDemuxer) write(m message.Message) error {
 		return err
 	}
 	t := &d.tracks[tag.kind-audioTag]
-	var data []byte
-	switch {
-	case t.transcoder != nil:
-	case tag.isConfig:
-		t.config = tag
-		return nil
-	case !tag.isStarter || !d.encoder.isAdmitted():
-		return nil
-	default:
-		if t.transcoder, err = d.startTrack(tag); err != nil {
+	data := tag.encode(tag.dts)
+	if t.transcoder == nil {
+		if t.extendBacklog(tag); t.backlog == nil || !d.encoder.isAdmitted() {
+			return nil
+		}
+		if d.origin.IsZero() { // the backlog is overdue, and adds no delay
+			d.origin = time.Now().Add(playoutDelay - tag.dts)
+		}
+		if t.transcoder, err = d.startTrack(t.first); err != nil {
 			return err
 		}
-		flags := map[byte]byte{audioTag: 4, videoTag: 1}[tag.kind]
-		if data = []byte{'F', 'L', 'V', 1, flags, 0, 0, 0, 9, 0, 0, 0, 0}; t.config.isConfig {
-			data = append(data, t.config.encode(tag.dts)...)
-		}
+		data, t.backlog = t.backlog, nil
 	}
-	if _, err := t.transcoder.Input.Write(append(data, tag.encode(tag.dts)...)); err != nil {
+	if _, err := t.transcoder.Input.Write(data); err != nil {
 		<-d.encoder.ctx.Done() // the track ends the encoder, with ffmpeg's message
 		return err
 	}
@@ -133,9 +156,6 @@ func (d *flvDemuxer) startTrack(first flvTag) (*compose.Transcoder, error) {
 	transcoder, err := d.ffmpeg.StartTranscoder(e.ctx, first.kind == videoTag)
 	if err != nil {
 		return nil, err
-	}
-	if d.origin.IsZero() {
-		d.origin = time.Now().Add(playoutDelay - first.dts)
 	}
 	codec, start := map[byte]string{audioTag: "opus", videoTag: "vp8"}[first.kind], d.origin.Add(first.pts)
 	e.tracks.Go(func() {

@@ -98,6 +98,8 @@ func receiveStream(conn net.Conn, stream *gortmplib.ServerConn, e *encoder) (err
 		message, failure := stream.Read()
 		if err = failure; err == nil {
 			err = demuxer.write(message)
+		} else if strings.Contains(err.Error(), "codec") { // the library has no error value for it
+			err = fmt.Errorf("%w: %w", err, errCodecs)
 		}
 	}
 	return err
