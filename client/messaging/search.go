@@ -11,7 +11,8 @@ import (
 
 // Query selects the messages that have all words of Text, in any inflection or as the beginning
 // of a word, and all its quoted phrases (docs/messaging.md#search). A word such as @kim also
-// matches the mentions of the people whom the directory finds for it.
+// matches the mentions of the people whom the directory finds for it. OR separates alternatives,
+// and -word excludes messages.
 type Query struct {
 	Text   string
 	Space  string    // ID; empty: all of the account's spaces
@@ -69,10 +70,13 @@ func (c *Client) Search(ctx context.Context, query Query) (Results, error) {
 
 // findMentionAliases sends only the words with an at sign to the directory, which must not learn the others.
 func findMentionAliases(ctx context.Context, findPeople func(context.Context, string) ([]Person, error), text string) map[string][]string {
-	words := slices.DeleteFunc(strings.Fields(text), func(word string) bool { return len(word) < 2 || word[0] != '@' })
+	words := slices.DeleteFunc(strings.Fields(text), func(word string) bool {
+		word = strings.TrimPrefix(word, "-")
+		return len(word) < 2 || word[0] != '@'
+	})
 	aliases := map[string][]string{}
 	for _, word := range words[:min(len(words), wire.MaxQueryTerms)] {
-		people, _ := findPeople(ctx, word[1:]) // the word still matches as text
+		people, _ := findPeople(ctx, strings.TrimPrefix(word, "-")[1:]) // the word still matches as text
 		for _, p := range people[:min(len(people), wire.MaxAliases/len(words))] {
 			aliases[word] = append(aliases[word], "<@"+p.Account+">")
 		}

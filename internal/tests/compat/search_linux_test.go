@@ -128,3 +128,38 @@ func TestUnauthenticatedSearchIndex(t *testing.T) {
 	restartContent(current) // a failed rebuild is repeated only after a minute
 	awaitHits(t, l, "upgrade", 1, false)
 }
+
+// withFirstTerms indexes words with their elisions and marks.
+const withFirstTerms release = "bf7ea736"
+
+// Each version searches the blocks of the other, and the current one rebuilds those that the release
+// has written or extended.
+func TestEarlierSearchTerms(t *testing.T) {
+	suite.Require(t, suite.Compat)
+	released, current := withFirstTerms.buildBinary(t), currentBinary(t)
+	l, restartContent := launchSearch(t, released)
+	const text, typed = "l'équipe προσφορά الفاتورة ශ්\u200dරී cœur", "equipe ΠΡΟΣΦΟΡΑ فاتوره coeur"
+	space := must.Get(l.Admin.CreateGroup(must.Context(t), messaging.Group{}))(t)
+	must.Get(space.Send(must.Context(t), messaging.Draft{Text: text}))(t)
+	awaitWritten := func(hits int, indexing bool) {
+		t.Helper()
+		awaitHits(t, l, text, hits, indexing)
+		awaitHits(t, l, `"`+text+`"`, hits, indexing)
+	}
+	restartContent(released)
+	awaitWritten(1, false)
+	restartContent(current) // this appliance cannot list the blocks to rebuild
+	awaitWritten(1, true)
+	awaitHits(t, l, typed, 0, true)
+
+	l.Binary = current
+	must.Succeed(t, l.Stop(), l.Restart(must.Context(t)))
+	restartContent(current)
+	awaitHits(t, l, typed, 1, false)
+
+	restartContent(released)
+	must.Get(space.Send(must.Context(t), messaging.Draft{Text: text}))(t)
+	awaitWritten(2, false)
+	restartContent(current)
+	awaitHits(t, l, typed, 2, false)
+}

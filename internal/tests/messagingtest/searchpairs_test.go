@@ -48,9 +48,11 @@ func TestSearchPairs(t *testing.T) {
 	alice, carol := lab.Admin, must.Get(lab.SignUp(must.Context(t), "Carol", "member", "compliance"))(t)
 	space := must.Get(alice.CreateGroup(must.Context(t), messaging.Group{}))(t)
 	shared := readPairs(t, "search-pairs.json")
-	pairs := slices.Concat(shared, readPairs(t, "further-pairs.json"))
-	for _, pair := range pairs {
-		send(t, space, pair[2].(string))
+	pairs := slices.Concat(shared, readPairs(t, "further-pairs.json"), readPairs(t, "language-pairs.json"), readPairs(t, "operator-pairs.json"))
+	for i, pair := range pairs {
+		if i == 0 || pair[2] != pairs[i-1][2] {
+			send(t, space, pair[2].(string))
+		}
 	}
 	must.Succeed(t, lab.EnableService(must.Context(t), wire.SearchService), lab.EnableService(must.Context(t), wire.DiscoveryService))
 	awaitIndex(t, alice)
@@ -60,8 +62,8 @@ func TestSearchPairs(t *testing.T) {
 		if slices.ContainsFunc(hits, func(h messaging.Hit) bool { return h.Message.Text == text }) != want {
 			t.Errorf("search: %v", pair)
 		}
-		if !want && i >= len(shared) {
-			continue // some of these are substrings
+		if !want && i >= len(shared) || pair[0] == "exclusion" {
+			continue // eDiscovery also finds substrings, and has no exclusions
 		}
 		found := false
 		for _, record := range must.Get(carol.Compliance().Search(must.Context(t), messaging.DiscoveryQuery{Text: query}))(t).Records {

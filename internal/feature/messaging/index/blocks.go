@@ -21,11 +21,13 @@ var (
 	listAccountBlocks = Domain.Query(selectBlocks + `space IN (SELECT space FROM msg_member WHERE account = ?)`)
 	listStaleBlocks   = Domain.Query(selectBlocks + `stale AND space > ? ORDER BY space, number LIMIT ?`)
 	listRecentBlocks  = Domain.Query(selectBlocks + `NOT stale ORDER BY newest DESC LIMIT ?`)
+	listEarlierBlocks = Domain.Query(selectBlocks + `NOT stale AND terms_version < ? AND (space, number) > (?, ?) ORDER BY space, number LIMIT ?`)
+	getBlockState     = Domain.Query(`SELECT stamp, terms_version FROM msg_index_block` + whereRef)
 	getBlockStamp     = Domain.Query(`SELECT stamp FROM msg_index_block` + whereRef)
 	getCovered        = Domain.Query(`SELECT covered FROM msg_index_block` + whereRef)
 	setCovered        = Domain.Query(`UPDATE msg_index_block SET covered = ?` + whereRef)
 	markBlockStale    = Domain.Query(`UPDATE msg_index_block SET stale = TRUE, stamp = ?` + whereRef)
-	insertBlock       = Domain.Query(`INSERT INTO msg_index_block (space, number, stamp, stale, oldest, newest, lowest, covered) VALUES (?, ?, ?, FALSE, ?, ?, ?, ?)`)
+	insertBlock       = Domain.Query(`INSERT INTO msg_index_block (space, number, stamp, stale, oldest, newest, lowest, covered, terms_version) VALUES (?, ?, ?, FALSE, ?, ?, ?, ?, ?)`)
 	deleteBlockState  = Domain.Query(`DELETE FROM msg_index_block` + whereRef)
 	getData           = Domain.Query(`SELECT key_uri, data FROM msg_index_data` + whereRef)
 	insertData        = Domain.Query(`INSERT INTO msg_index_data (space, number, key_uri, data) VALUES (?, ?, ?, ?)`)
@@ -42,9 +44,16 @@ type BlockRequest struct {
 	Cached int64 // the data is omitted if the segment has this stamp
 }
 
+// VersionRequest asks for the segments after a given one whose terms have a lower version.
+type VersionRequest struct {
+	After Ref
+	Below int
+}
+
 // Block is the encrypted index of a segment. That of a stale segment has no data.
 type Block struct {
-	Stamp int64 // 0: the segment does not exist
+	Stamp   int64 // 0: the segment does not exist
+	Version int   // of its terms
 	wire.Sealed
 }
 
@@ -55,6 +64,7 @@ type BlockUpdate struct {
 	Covered   Slots           // empty: delete the block
 	Revisions map[int64]int64 // by sequence number, of the messages that the stored data lacks
 	Content   wire.Sealed
+	Version   int // of its terms
 }
 
 // Procedures of the appliance. Version 0.4.0 lacks them.
@@ -64,6 +74,8 @@ const (
 	ListStaleBlocks contentlink.Procedure[string, []Segment] = "index/blocks/stale"
 	// ListRecentBlocks returns the segments with the newest messages, newest first.
 	ListRecentBlocks contentlink.Procedure[struct{}, []Segment] = "index/blocks/recent"
+	// ListEarlierBlocks returns some of the requested segments, in order.
+	ListEarlierBlocks contentlink.Procedure[VersionRequest, []Segment] = "index/blocks/earlier"
 	// ReadBlocks answers the first requests, at least one.
 	ReadBlocks contentlink.Procedure[[]BlockRequest, []Block] = "index/blocks/read"
 	// WriteBlock returns the new stamp.
@@ -83,11 +95,15 @@ func listRecentSegments(tx *store.Tx, _ struct{}) ([]Segment, error) {
 	return store.All(tx, listRecentBlocks, []any{maxRecent}, scanSegment)
 }
 
+func listEarlierSegments(tx *store.Tx, r VersionRequest) ([]Segment, error) {
+	return store.All(tx, listEarlierBlocks, []any{r.Below, r.After.Space, r.After.Number, maxStale}, scanSegment)
+}
+
 func readBlocks(tx *store.Tx, requests []BlockRequest) (blocks []Block, _ error) {
 	size := 0
 	for _, r := range requests {
 		var b Block
-		err := tx.One(getBlockStamp, []any{r.Space, r.Number}, &b.Stamp)
+		err := tx.One(getBlockState, []any{r.Space, r.Number}, &b.Stamp, &b.Version)
 		if err == nil && b.Stamp != r.Cached {
 			err = tx.One(getData, []any{r.Space, r.Number}, &b.Key, &b.Data)
 		}
@@ -136,7 +152,7 @@ func writeBlock(tx *store.Tx, u BlockUpdate) (stamp int64, err error) {
 		return 0, err
 	}
 	stamp, lowest := newStamp(), u.SequenceOf(slices.Collect(u.Covered.All())[0])
-	if _, err := tx.Exec(insertBlock, u.Space, u.Number, stamp, u.Oldest, u.Newest, lowest, encodeSlots(u.Covered)); err != nil {
+	if _, err := tx.Exec(insertBlock, u.Space, u.Number, stamp, u.Oldest, u.Newest, lowest, encodeSlots(u.Covered), u.Version); err != nil {
 		return 0, err
 	}
 	_, err = tx.Exec(insertData, u.Space, u.Number, u.Content.Key, u.Content.Data)

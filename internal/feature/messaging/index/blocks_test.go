@@ -59,7 +59,13 @@ func TestBlocksFollowMessages(t *testing.T) {
 		update.Stamp = expectBlock(true, false)
 		expectConflict() // of the revision
 		update.Revisions[sequences[1]] = 1
+		update.Version = 1
 		must.Get(write(ctx, update))(t)
+		for request, want := range map[VersionRequest]int{{Below: 1}: 0, {Below: 2}: 1, {Below: 2, After: update.Ref}: 0} {
+			if got := must.Get(contentlink.View(db, listEarlierSegments)(ctx, request))(t); len(got) != want {
+				t.Errorf("%+v: got %+v", request, got)
+			}
+		}
 
 		legacy := Update{Segment: Segment{Ref: update.Ref}, Counters: sealed, Entries: []Entry{{Sequence: sequences[0], Postings: []Posting{{}}}}}
 		must.Get(adaptUpdate(db, writeSegment)(ctx, legacy))(t)

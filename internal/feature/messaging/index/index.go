@@ -69,6 +69,7 @@ func Register(router *contentlink.Router, db spaces.Database) {
 		return store.All(tx, listStaleBlocks, []any{after, maxStale}, scanSegment)
 	}))
 	ListRecentBlocks.Handle(router, contentlink.View(db, listRecentSegments))
+	ListEarlierBlocks.Handle(router, contentlink.View(db, listEarlierSegments))
 	ReadBlocks.Handle(router, contentlink.View(db, readBlocks))
 	WriteBlock.Handle(router, adaptUpdate(db, writeBlock))
 	DiscardBlock.Handle(router, adaptUpdate(db, func(tx *store.Tx, r Ref) (struct{}, error) { return struct{}{}, discardBlock(tx, r) }))

@@ -28,10 +28,12 @@ func (q *Query) AddAliases(word string, aliases []string) {
 			terms = append(terms, text.tokens[0].folded)
 		}
 	}
-	named := ParseQuery(word).clauses
-	for i, c := range q.clauses {
-		if slices.ContainsFunc(named, func(other clause) bool { return other.written == c.written }) {
-			q.clauses[i].aliases = append(c.aliases, terms...)
+	named := parseWords(word)
+	for _, words := range slices.Concat(q.alternatives, q.exclusions) {
+		for i, c := range words {
+			if slices.ContainsFunc(named, func(other clause) bool { return other.written == c.written }) {
+				words[i].aliases = append(c.aliases, terms...)
+			}
 		}
 	}
 }

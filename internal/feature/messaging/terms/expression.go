@@ -38,7 +38,7 @@ type subject struct {
 func (e Expression) Match(text string) bool {
 	return e.matches == nil || e.matches(subject{
 		analyze: sync.OnceValue(func() Text { return Analyze(text) }),
-		fold:    sync.OnceValue(func() string { return foldText(removeInnerMarkup(normalizeText(text))) }),
+		fold:    sync.OnceValue(func() string { return foldSpelling(removeInnerMarkup(normalizeText(text))) }),
 	})
 }
 
@@ -57,15 +57,15 @@ func ParseExpression(text string) (Expression, error) {
 		return expression, nil
 	}
 	plain := strings.Join(splitRuns(normalizeText(text), func(r rune) bool {
-		return isWordRune(r) || isJapanese(r) || isUnsegmented(r) || strings.ContainsRune(apostrophes, r)
+		return isWordRune(r) || isJapanese(r) || isUnsegmented(r) || isApostrophe(r) || isTransparent(r)
 	}), " ")
-	words := ParseQuery(plain)
-	if count := words.CountWords(); count == 0 || count > maxOperands {
+	words := parseWords(plain)
+	if count := words.countWords(); count == 0 || count > maxOperands {
 		return Expression{}, err
 	}
 	return Expression{
 		Warning: fmt.Sprintf("only messages with all of the words %q match, because %v", plain, err),
-		matches: func(s subject) bool { return words.Match(s.analyze()) != nil },
+		matches: func(s subject) bool { return words.findMatches(s.analyze()) != nil },
 	}, nil
 }
 
@@ -76,7 +76,7 @@ func parseOperators(text string) (Expression, error) {
 	if strings.TrimSpace(text) == "" {
 		return Expression{}, nil
 	}
-	p := parser{rest: lexeme().FindAllString(quotationMarks.Replace(normalizeText(text)), -1)}
+	p := parser{rest: lexeme().FindAllString(normalizeQuery(text), -1)}
 	matches, err := p.parseAlternatives(0)
 	if err == nil && len(p.rest) > 0 {
 		err = errors.New("a closing parenthesis has no opening one")
@@ -145,7 +145,7 @@ func (p *parser) parseOperand(depth int) (predicate, error) {
 
 // compileOperand returns a predicate that, without wildcards, matches everything that search does.
 func compileOperand(operand string) (predicate, error) {
-	query, folded, quoted := ParseQuery(operand), foldText(strings.Trim(operand, `"`)), operand[0] == '"'
+	query, folded, quoted := parseWords(operand), foldSpelling(strings.Trim(operand, `"`)), operand[0] == '"'
 	switch {
 	case strings.Count(operand, `"`) == 1:
 		return nil, errors.New("a quotation mark is not closed")
@@ -158,17 +158,17 @@ func compileOperand(operand string) (predicate, error) {
 		return nil, errors.New("only OR separates alternatives")
 	case foreignOperator().MatchString(operand):
 		return nil, fmt.Errorf("%s is not a supported operator; to search for it, put it in quotation marks", operand)
-	case query.CountWords() == 0:
+	case query.countWords() == 0:
 		return nil, fmt.Errorf("%s has no searchable word; to search for punctuation, put it in quotation marks", operand)
 	}
-	matchWords := func(s subject) bool { return query.Match(s.analyze()) != nil }
+	matchWords := func(s subject) bool { return query.findMatches(s.analyze()) != nil }
 	// The dictionary's word boundaries can hide a name, as in 支店長野口. They apply only to the suffixes
 	// of prefectures, so that 京都 does not match every address in 東京都.
 	needsBoundaries := quoted
 	if strings.TrimFunc(folded, isJapanese) == "" {
 		needsBoundaries = strings.TrimRight(folded, "都府県") != folded
 	}
-	if !strings.ContainsAny(folded, "*?") && query.CountWords() > 0 && needsBoundaries {
+	if !strings.ContainsAny(folded, "*?") && query.countWords() > 0 && needsBoundaries {
 		return matchWords, nil
 	}
 	wildcards := strings.NewReplacer(`\*`, `\S*`, `\?`, `\S`, " ", `[^\pL\pN]+`)

@@ -12,7 +12,9 @@ const (
 	minJoinedNumber = 7
 )
 
-var hyphens = []string{"-", "\u2010", "\u2212"}
+// joiners are the hyphens, and what UAX #29 allows inside a word although people also separate words
+// with it: the zero-width non-joiner, middle dots, and the geresh and gershayim with their substitutes.
+var joiners = []string{"-", "\u2010", "\u2212", "\u05be", "\u200c", "\u00b7", "\u2027", "\u05f3", "\u05f4", "\u2018", `"`}
 
 // joinedForm is the spelling of words without their hyphens and apostrophes, such as wifi and didnt.
 type joinedForm struct {
@@ -24,11 +26,17 @@ type joinedForm struct {
 func listJoinedForms(text string, tokens []token) (forms []joinedForm) {
 	first := 0
 	for i, t := range tokens {
-		if i+1 < len(tokens) && t.run == nil && tokens[i+1].run == nil && slices.Contains(hyphens, text[t.end:tokens[i+1].start]) {
+		if i+1 < len(tokens) && t.run == nil && tokens[i+1].run == nil && slices.Contains(joiners, text[t.end:tokens[i+1].start]) {
 			continue
 		}
-		if folded := joinWords(tokens[first : i+1]); folded != "" && folded != t.folded {
-			forms = append(forms, joinedForm{span{tokens[first].start, t.end}, first, folded})
+		joined, whole := joinWords(tokens[first:i+1]), span{tokens[first].start, t.end}
+		if folded := strings.ReplaceAll(joined, "'", ""); folded != "" && folded != t.folded {
+			forms = append(forms, joinedForm{whole, first, folded})
+		}
+		if i > first {
+			for _, bare := range listBareForms(joined) {
+				forms = append(forms, joinedForm{whole, first, bare})
+			}
 		}
 		first = i + 1
 	}
@@ -49,7 +57,7 @@ func joinWords(words []token) string {
 	if joinsDigits && len(joined) < minJoinedNumber || strings.HasSuffix(joined, "'d") || strings.HasSuffix(joined, "'ll") {
 		return ""
 	}
-	return strings.ReplaceAll(joined, "'", "")
+	return joined
 }
 
 // listJoinedSpellings returns the joined form of an unquoted clause of a query, and its plural.

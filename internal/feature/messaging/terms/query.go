@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // Operator is the kind of a Condition.
@@ -25,8 +27,8 @@ type Condition struct {
 	Operands []Condition // at least one
 }
 
-// Query is a parsed search query. A text must match all its clauses.
-type Query struct{ clauses []clause }
+// conjunction is the words and phrases that a text must all have.
+type conjunction []clause
 
 // clause is a sequence of adjacent tokens.
 type clause struct {
@@ -34,12 +36,14 @@ type clause struct {
 	keywords []keyword // of a Japanese run; a text that has them all also matches
 	joined   []string  // spellings without hyphens and apostrophes, which also match
 	written  string
-	aliases  []string // terms that also match
+	aliases  []string    // terms that also match
+	earlier  conjunction // the clause in version 0, if that may differ
 }
 
 type element struct {
 	token
 	mode
+	substitutes []word
 }
 
 type mode struct {
@@ -49,22 +53,31 @@ type mode struct {
 
 var quotationMarks = strings.NewReplacer("“", `"`, "”", `"`, "„", `"`)
 
-// ParseQuery parses words and quoted phrases. Every text is a valid query: a phrase that is not
-// closed extends to the end.
-func ParseQuery(text string) (q Query) {
-	for i, part := range strings.Split(quotationMarks.Replace(normalizeText(text)), `"`) {
-		q.clauses = append(q.clauses, parseClauses(Analyze(part), i%2 == 1)...)
+// hebrewAcronym matches a quotation mark that stands for a gershayim, before the last letter of a word.
+var hebrewAcronym = lazyregexp.New(`(\p{Hebrew})"(\p{Hebrew}(?:ים|ות|ית)?(?:\P{Hebrew}|$))`)
+
+func normalizeQuery(text string) string {
+	return hebrewAcronym().ReplaceAllString(quotationMarks.Replace(normalizeText(text)), "${1}\u05f4${2}")
+}
+
+// parseWords parses words and quoted phrases, without operators.
+func parseWords(text string) (q conjunction) {
+	for i, part := range strings.Split(normalizeQuery(text), `"`) {
+		q = append(q, parseClauses(Analyze(part), i%2 == 1)...)
 	}
 	// Particles between other words, as in APIの仕様, are not required.
-	if content := slices.DeleteFunc(slices.Clone(q.clauses), clause.isFunctional); len(content) > 0 {
-		q.clauses = content
+	if content := slices.DeleteFunc(slices.Clone(q), clause.isFunctional); len(content) > 0 {
+		return content
 	}
 	return q
 }
 
 func parseClauses(text Text, quoted bool) (clauses []clause) {
 	for i, t := range text.tokens {
-		e := element{t, mode{exact: quoted, prefix: strings.HasPrefix(text.normalized[t.end:], "*")}}
+		e := element{token: t, mode: mode{exact: quoted, prefix: strings.HasPrefix(text.normalized[t.end:], "*")}}
+		if !quoted {
+			e.substitutes = text.listSubstitutes(i)
+		}
 		if i > 0 && (quoted || text.isJoined(i)) {
 			last := &clauses[len(clauses)-1]
 			last.elements = append(last.elements, e)
@@ -84,6 +97,12 @@ func parseClauses(text Text, quoted bool) (clauses []clause) {
 		clauses[i].written = text.normalized[c.elements[0].start:c.elements[len(c.elements)-1].end]
 		if !quoted {
 			clauses[i].joined = c.listJoinedSpellings(text)
+		}
+		if written := clauses[i].written; text.respelled {
+			if c.elements[len(c.elements)-1].prefix {
+				written += "*"
+			}
+			clauses[i].earlier = parseClauses(splitTokens(written, 0), quoted)
 		}
 	}
 	return clauses
@@ -113,22 +132,23 @@ func (c clause) isFunctional() bool {
 	return !e.exact && e.run != nil && len(e.run.morphemes) == 0 && unicode.Is(unicode.Hiragana, e.run.characters[0].folded)
 }
 
-// CountWords returns the number of searchable words. A query without any matches nothing.
-func (q Query) CountWords() (n int) {
-	for _, c := range q.clauses {
+func (q conjunction) countWords() (n int) {
+	for _, c := range q {
 		n += max(len(c.elements), len(c.keywords))
 	}
 	return n
 }
 
-// BuildCondition returns the condition of a query that has words.
-func (q Query) BuildCondition() Condition {
-	return combineConditions(HasAll, q.clauses, func(c clause) Condition {
-		if len(c.aliases) == 0 {
-			return c.buildCondition()
+func (q conjunction) buildCondition() Condition {
+	return combineConditions(HasAll, q, func(c clause) Condition {
+		either := Condition{Operator: HasAny, Operands: []Condition{c.buildCondition()}}
+		for _, term := range c.aliases {
+			either.Operands = append(either.Operands, Condition{Term: term})
 		}
-		aliases := combineConditions(HasAny, c.aliases, func(term string) Condition { return Condition{Term: term} })
-		return Condition{Operator: HasAny, Operands: []Condition{c.buildCondition(), aliases}}
+		if len(c.earlier) > 0 {
+			either.Operands = append(either.Operands, c.earlier.buildCondition())
+		}
+		return either
 	})
 }
 
@@ -137,7 +157,7 @@ func (c clause) buildCondition() Condition {
 		if e.run != nil {
 			return e.run.characters.buildCondition()
 		}
-		return e.buildCondition(e.mode)
+		return combineConditions(HasAny, append([]word{e.word}, e.substitutes...), func(w word) Condition { return w.buildCondition(e.mode) })
 	})
 	// The condition of a prefix already covers the joined spellings of a plain word.
 	if c.hasJoinedForm() || c.joined != nil && !c.elements[0].impliesPrefix() {
@@ -161,9 +181,9 @@ func combineConditions[T any](operator Operator, items []T, build func(T) Condit
 	return combined
 }
 
-// Match returns the parts of a text that match the query, in Unicode NFKC, or nil if it does not match.
-func (q Query) Match(text Text) (matches []string) {
-	for _, c := range q.clauses {
+// findMatches returns nil unless a text matches all clauses.
+func (q conjunction) findMatches(text Text) (matches []string) {
+	for _, c := range q {
 		found, aliases := c.findJoined(text), c.findAliases(text)
 		matches = append(matches, aliases...)
 		for i := range len(text.tokens) - len(c.elements) + 1 {
@@ -178,8 +198,7 @@ func (q Query) Match(text Text) (matches []string) {
 			matches = append(matches, text.normalized[s.start:s.end])
 		}
 	}
-	slices.Sort(matches)
-	return slices.Compact(matches)
+	return matches
 }
 
 // matchAt matches the elements against the tokens from a position on.
@@ -201,8 +220,9 @@ func (c clause) matchAt(text Text, position int) (found []span) {
 
 // findIn returns the matches in a token. In a phrase, those in a run must reach the neighboring elements.
 func (e element) findIn(t token, fromStart, toEnd bool) (found []span) {
+	isMatch := func(w word) bool { return w.matchWord(t.word, e.mode) }
 	switch {
-	case e.run == nil && t.run == nil && e.matchWord(t.word, e.mode):
+	case e.run == nil && t.run == nil && (isMatch(e.word) || slices.ContainsFunc(e.substitutes, isMatch)):
 		return []span{t.span}
 	case e.run == nil || t.run == nil:
 		return nil

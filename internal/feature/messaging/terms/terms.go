@@ -18,12 +18,19 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
+// Version identifies the rules of analysis. An index of a lower version lacks terms, and must be rebuilt.
+//
+// Version 0 ends a word at a format character, and folds it with foldText. Texts and conditions also
+// have its terms, so that during an upgrade each version can search the index of the other.
+const Version = 1
+
 // Text is an analyzed text.
 type Text struct {
 	normalized string // NFKC
 	tokens     []token
 	joined     []joinedForm
 	mentions   []string // their terms
+	respelled  bool     // version 0 has other words
 }
 
 // span is a range of bytes of a normalized text.
@@ -39,7 +46,7 @@ type token struct {
 var (
 	mention           = lazyregexp.New(`<@[^<>\s]+>`)
 	markdownDelimiter = lazyregexp.New("(?:[*`]|~~)+")
-	markdownLink      = lazyregexp.New(`\[([^\[\]]+)\]\(((?:https?://|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)`)
+	markdownLink      = lazyregexp.New(`\[((?:[^\[\]]|\[[^\[\]]*\])+)\]\(((?:https?://|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)`)
 )
 
 // moveLinkTargets puts the hidden targets of links after the text, so that phrases match what readers see.
@@ -82,8 +89,13 @@ func removeInnerMarkup(text string) string {
 
 // Analyze splits a text into tokens. A mention is a term, but no token.
 func Analyze(text string) Text {
-	mentions := listMentionTerms(text)
-	text = removeInnerMarkup(normalizeText(text))
+	analyzed := splitTokens(removeInnerMarkup(normalizeText(text)), Version)
+	analyzed.mentions = listMentionTerms(text)
+	return analyzed
+}
+
+func splitTokens(text string, version int) Text {
+	respelled := false
 	tokens := make([]token, 0, strings.Count(text, " ")+1)
 	for at := 0; at < len(text); {
 		var t token
@@ -97,9 +109,15 @@ func Analyze(text string) Text {
 		case isUnsegmented(r):
 			size = measurePrefix(rest, func(r rune) bool { return isUnsegmented(r) || isIgnorable(r) })
 			t.run = &run{characters: splitCharacters(rest[:size])}
+		case isWordRune(r) && version == 0:
+			size = measureWord(rest, isApostrophe)
+			t.word = analyzeWord(rest[:size], foldText)
 		case isWordRune(r):
-			size = measureWord(rest)
-			t.word = analyzeWord(rest[:size])
+			size = measureWord(rest, func(r rune) bool { return isApostrophe(r) || isTransparent(r) })
+			surface := rest[:size]
+			t.word = analyzeWord(surface, foldSpelling)
+			t.addVariants(surface)
+			respelled = respelled || !isASCII(surface) && (t.folded != foldText(surface) || strings.ContainsFunc(surface, isTransparent))
 		case unicode.Is(unicode.So, r):
 			size = measureEmoji(rest)
 			t.folded = foldText(rest[:size])
@@ -110,7 +128,7 @@ func Analyze(text string) Text {
 		}
 		at += size
 	}
-	return Text{text, tokens, listJoinedForms(text, tokens), mentions}
+	return Text{normalized: text, tokens: tokens, joined: listJoinedForms(text, tokens), respelled: respelled}
 }
 
 // ListTerms yields the terms under which the text is indexed, each with the position of its token. A
@@ -139,6 +157,9 @@ func (t Text) ListTerms() iter.Seq2[string, int] {
 					return
 				}
 			}
+		}
+		if t.respelled {
+			splitTokens(t.normalized, 0).ListTerms()(yield)
 		}
 	}
 }

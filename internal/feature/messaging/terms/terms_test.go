@@ -42,7 +42,7 @@ func TestMatch(t *testing.T) {
 		{"行なう 終わる", "会議を行う前に終りました", []string{"終り", "行う"}},
 		{"見る", "山が見える", nil},
 		{"データ 送る", strings.Repeat("ア", 9599) + "データを送った", []string{"データ", "送っ"}},
-		{`"branch main of" example.org`, "to branch [main](https://example.org/a_(b)) of Ops", []string{"branch main of", "example.org"}},
+		{`"branch main of" example.org`, "to [[x] branch main](https://example.org/a_(b)) of Ops", []string{"branch main of", "example.org"}},
 		{`"資料を確認"`, "[資料](https://example.org)を確認", []string{"資料を確認"}},
 		{`"裏金です" 口止め`, "これは**裏金**です。口**止め**料", []string{"口止め", "裏金です"}},
 		{"京都", "本社は東京都です。本社東京都港区、住所東京都、昨日東京都庁へ、株式会社東京都民銀行", nil},
@@ -52,6 +52,16 @@ func TestMatch(t *testing.T) {
 	} {
 		if got := terms.ParseQuery(c.query).Match(terms.Analyze(c.text)); !slices.Equal(got, c.want) {
 			t.Errorf("%q in %q: got %q, want %q", c.query, c.text, got, c.want)
+		}
+	}
+}
+
+func TestQueryWithoutRequiredWords(t *testing.T) {
+	for query, want := range map[string]bool{"*": true, "-memo": true, "* -draft": false, "": false, ".*": false, `-""`: false, "-@kim": false} {
+		q := terms.ParseQuery(query)
+		q.AddAliases("-@kim", []string{"<@u_k@example.org>"})
+		if got := q.Match(terms.Analyze("a draft for <@u_k@example.org>")); (got != nil) != want {
+			t.Errorf("%s: got %#v", query, got)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package terms
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -23,6 +24,7 @@ type word struct {
 	folded, stem string
 	parts        []string // of getUserById: get, user, by, id
 	suffixes     []string // of getUserById: userbyid, byid, id
+	variants     []word   // of l'équipe: equipe
 }
 
 var groupedNumber = lazyregexp.New(`^[1-9]\d{0,2}(,\d{3})+\b`)
@@ -30,6 +32,8 @@ var groupedNumber = lazyregexp.New(`^[1-9]\d{0,2}(,\d{3})+\b`)
 func isWordRune(r rune) bool {
 	return (unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r)) && !isJapanese(r) && !isUnsegmented(r)
 }
+
+func isApostrophe(r rune) bool { return strings.ContainsRune(apostrophes, r) }
 
 func isDigit(b byte) bool { return b >= '0' && b <= '9' }
 
@@ -39,16 +43,16 @@ func isHash(folded string) bool {
 	return len(folded) >= minHashLength && strings.Trim(folded, "0123456789abcdef") == "" && !isNumber(folded)
 }
 
-// measureWord returns the length of the first word, which includes inner apostrophes, thousands
+// measureWord returns the length of the first word, which includes inner runes, thousands
 // separators, and the signs of names such as C++ and F#.
-func measureWord(text string) int {
+func measureWord(text string, isInner func(rune) bool) int {
 	if isDigit(text[0]) {
 		if number := groupedNumber().FindString(text); number != "" {
 			return len(number)
 		}
 	}
-	size := measurePrefix(text, func(r rune) bool { return r == '\'' || r == '’' || isWordRune(r) })
-	size = len(strings.TrimRight(text[:size], apostrophes))
+	size := measurePrefix(text, func(r rune) bool { return isWordRune(r) || isInner(r) })
+	size = len(strings.TrimRightFunc(text[:size], isInner))
 	if size == 1 && !isDigit(text[0]) {
 		for _, sign := range []string{"++", "#"} {
 			if strings.HasPrefix(text[size:], sign) {
@@ -59,25 +63,29 @@ func measureWord(text string) int {
 	return size
 }
 
-func analyzeWord(surface string) word {
+func newWord(folded string) word {
+	if isASCII(folded) {
+		return word{folded: folded, stem: cmp.Or(stemWord(folded), folded)}
+	}
+	return word{folded: folded, stem: folded}
+}
+
+func analyzeWord(surface string, fold func(string) string) word {
 	if strings.Contains(surface, ",") { // a number, or a list of numbers
 		digits := strings.ReplaceAll(surface, ",", "")
 		return word{folded: digits, stem: digits, parts: strings.Split(surface, ",")}
 	}
-	w := word{folded: foldText(surface)}
-	if w.stem = w.folded; !strings.ContainsFunc(w.folded, func(r rune) bool { return r >= utf8.RuneSelf }) {
-		w.stem = stemWord(w.folded)
-	}
+	w := newWord(fold(surface))
 	boundaries := findPartBoundaries(surface)
 	if len(boundaries) == 0 || len(boundaries) >= maxParts || len(boundaries) > 1 && isHash(w.folded) {
 		return w
 	}
 	start := 0
 	for _, end := range boundaries {
-		w.parts, w.suffixes = append(w.parts, foldText(surface[start:end])), append(w.suffixes, foldText(surface[end:]))
+		w.parts, w.suffixes = append(w.parts, fold(surface[start:end])), append(w.suffixes, fold(surface[end:]))
 		start = end
 	}
-	w.parts = append(w.parts, foldText(surface[start:]))
+	w.parts = append(w.parts, fold(surface[start:]))
 	return w
 }
 
@@ -102,6 +110,9 @@ func (w word) appendTerms(terms []string) []string {
 	if terms = append(terms, w.folded); w.stem != w.folded {
 		terms = append(terms, w.stem)
 	}
+	for _, variant := range w.variants {
+		terms = variant.appendTerms(terms)
+	}
 	return append(append(terms, w.parts...), w.suffixes...)
 }
 
@@ -116,7 +127,7 @@ func (w word) impliesPrefix() bool {
 
 // matchWord reports whether a word of a text matches the query word w.
 func (w word) matchWord(text word, how mode) bool {
-	if w.folded == text.folded {
+	if w.folded == text.folded || slices.ContainsFunc(text.variants, func(variant word) bool { return w.matchWord(variant, how) }) {
 		return true
 	}
 	if !how.exact && (w.stem == text.stem || slices.Contains(text.parts, w.folded) || slices.Contains(text.parts, w.stem)) {

@@ -36,7 +36,11 @@ type block struct {
 	entries []byte   // the terms in order, each with its postings
 	offsets []uint32 // of the entries
 	keyID   int64    // of the index key that has authenticated it; 0: none
+	version int      // the terms.Version of its writer
 }
+
+// lacksTerms reports whether an earlier version has written the block.
+func (b *block) lacksTerms() bool { return b.entries != nil && b.version < terms.Version }
 
 // slotState identifies the indexed revision of a message. Its zero value means that there is none.
 type slotState struct {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/text/unicode/norm"
+
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/index"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/terms"
@@ -30,7 +32,7 @@ func listCandidates(t *testing.T, plaintext []byte, text string) []int {
 }
 
 func readPairs(t testing.TB) (pairs [][]any) {
-	for _, name := range []string{"search-pairs.json", "further-pairs.json"} {
+	for _, name := range []string{"search-pairs.json", "further-pairs.json", "language-pairs.json", "operator-pairs.json"} {
 		var file struct{ Pairs [][]any }
 		must.Succeed(t, json.Unmarshal(must.Get(os.ReadFile("../../terms/testdata/"+name))(t), &file))
 		pairs = append(pairs, file.Pairs...)
@@ -46,7 +48,7 @@ func TestPairs(t *testing.T) {
 	}
 }
 
-// The index finds every text that matches, and a query matches its own text.
+// The index finds every text that matches, and a query without exclusions matches its own text.
 func FuzzIndexFindsMatches(f *testing.F) {
 	for _, pair := range readPairs(f) {
 		f.Add(pair[1].(string), pair[2].(string))
@@ -55,9 +57,10 @@ func FuzzIndexFindsMatches(f *testing.F) {
 		f.Add(seed, seed)
 	}
 	f.Add(`"red team"`, strings.Repeat("x ", positions-1)+"red team")
+	terms.LoadDictionary() // outside the time limit of an input
 	f.Fuzz(func(t *testing.T, text, message string) {
 		words := terms.ParseQuery(text)
-		if words.CountWords() > 0 && words.Match(terms.Analyze(text)) == nil {
+		if !words.IsEmpty() && !strings.Contains(norm.NFKC.String(text), "-") && words.Match(terms.Analyze(text)) == nil {
 			t.Errorf("%q does not match itself", text)
 		}
 		for _, message := range []string{text, message} {

@@ -131,6 +131,7 @@ func (c *blockCache) refreshBlock(ctx context.Context, key indexKey, ref index.R
 		} else if err != nil {
 			return fresh, err
 		}
+		fresh.version = stored.Version
 	}
 	c.putBlock(ref, fresh)
 	return fresh, nil

@@ -53,6 +53,7 @@ func (x *indexer) maintainIndex(ctx context.Context) error {
 	var upgrade sync.WaitGroup
 	defer upgrade.Wait()
 	upgrade.Go(func() { x.upgradeIndex(ctx) })
+	upgrade.Go(func() { x.upgradeTerms(ctx) })
 	failed, swept := map[string]time.Time{}, time.Now()
 	for ; ctx.Err() == nil; run.Sleep(ctx, staleInterval) {
 		maps.DeleteFunc(failed, func(_ string, at time.Time) bool { return time.Since(at) > retryInterval })
@@ -110,7 +111,7 @@ func (x *indexer) tryUpdate(ctx context.Context, ref index.Ref, messages []wire.
 		return err
 	}
 	base := loaded[0]
-	if !key.isAuthentic(base.block) { // its postings must not get a tag
+	if !key.isAuthentic(base.block) || base.lacksTerms() { // its postings must not get a tag or this version
 		base.block, base.outdated = &block{}, true
 	}
 	w := newBlockBuilder(base.block)
@@ -195,7 +196,7 @@ func (x *indexer) storeBlock(ctx context.Context, key indexKey, update index.Blo
 		return err
 	}
 	key.writeTag(update.Ref, plaintext)
-	built.keyID = key.id
+	built.keyID, built.version, update.Version = key.id, terms.Version, terms.Version
 	// The current key is one that no removed member has.
 	if update.Content.Key, err = x.env.Keys.FetchCurrentKey(ctx, update.Space); err != nil {
 		return err

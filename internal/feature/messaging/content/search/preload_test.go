@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/index"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/terms"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
@@ -33,7 +34,9 @@ func newFilledCache(t *testing.T, a *fakeAppliance) *blockCache {
 	c := &blockCache{env: content.Env{Core: a, Keys: &content.Keys{}}, entries: map[index.Ref]loadedBlock{}}
 	c.keys.expires = time.Now().Add(time.Hour)
 	for number := range a.stamps {
-		c.putBlock(index.Ref{Number: int64(number)}, loadedBlock{block: must.Get(parseBlock(encodeTexts("secret")))(t), stamp: 1})
+		b := must.Get(parseBlock(encodeTexts("secret")))(t)
+		b.version = terms.Version
+		c.putBlock(index.Ref{Number: int64(number)}, loadedBlock{block: b, stamp: 1})
 	}
 	index.ListRecentBlocks.Handle(&a.Router, func(context.Context, struct{}) ([]index.Segment, error) { return c.listSegments(), nil })
 	index.ReadBlocks.Handle(&a.Router, func(_ context.Context, requests []index.BlockRequest) (blocks []index.Block, _ error) {

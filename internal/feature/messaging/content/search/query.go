@@ -72,7 +72,10 @@ func (q *query) addAliases(byWord map[string][]string) error {
 
 // buildCondition returns the condition that candidates satisfy.
 func (q *query) buildCondition() terms.Condition {
-	words := terms.Condition{Operator: terms.HasAny, Operands: []terms.Condition{q.words.BuildCondition(), {Term: overflowTerm}}}
+	words := terms.Condition{Operator: terms.HasPrefix, Term: senderTermPrefix} // every message
+	if required, ok := q.words.BuildCondition(); ok {
+		words = terms.Condition{Operator: terms.HasAny, Operands: []terms.Condition{required, {Term: overflowTerm}}}
+	}
 	if q.sender == "" {
 		return words
 	}

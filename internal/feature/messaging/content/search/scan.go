@@ -88,7 +88,7 @@ func (s *blockScan) openSegments(ctx context.Context) error {
 		if b.unreadable { // a restore of the KMS may have lost its key, but not those of its messages
 			_, _ = index.DiscardBlock.Call(ctx, s.query.env.Core, segments[i].Ref) // the next query repeats it
 		}
-		s.query.indexing = s.query.indexing || b.outdated || !s.query.key.isAuthentic(b.block)
+		s.query.indexing = s.query.indexing || b.outdated || b.lacksTerms() || !s.query.key.isAuthentic(b.block)
 		if candidates := b.findSlots(s.condition); !candidates.IsEmpty() {
 			s.queueSegment(&segmentScan{Ref: segments[i].Ref, block: b.block, candidates: candidates})
 		}

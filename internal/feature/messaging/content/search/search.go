@@ -60,7 +60,7 @@ func (s *searcher) answerQuery(ctx context.Context, account string, in wire.Quer
 	}
 	segments, backlog, err := s.listSegments(ctx, index.Scope{Account: account, Space: in.Space})
 	q.indexing = len(backlog) > 0 || slices.ContainsFunc(segments, func(s index.Segment) bool { return s.Stale })
-	if err == nil && q.words.CountWords() > 0 {
+	if err == nil && !q.words.IsEmpty() {
 		if err = newBlockScan(q, s.cache, segments).findHits(ctx); err == nil && !q.key.enforced {
 			err = searchLegacyIndex(ctx, q, in.Text, backlog)
 		}

@@ -9,8 +9,46 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/index"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/terms"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
+
+// upgradeTerms rebuilds the blocks of an earlier terms.Version, which answer queries until then. It
+// keeps watching, because an earlier appliance stores blocks without their version.
+func (x *indexer) upgradeTerms(ctx context.Context) {
+	for failing := false; ctx.Err() == nil; run.Sleep(ctx, retryInterval) {
+		rebuilt, err := x.rebuildEarlierBlocks(ctx)
+		if err != nil && !failing && ctx.Err() == nil {
+			x.env.Log.Warn("search index not upgraded yet; retrying", "err", err)
+		}
+		if failing = err != nil; !failing && rebuilt > 0 {
+			x.env.Log.Info("search index upgraded", "blocks", rebuilt)
+		}
+	}
+}
+
+func (x *indexer) rebuildEarlierBlocks(ctx context.Context) (rebuilt int, failure error) {
+	failed := "" // one space does not hold up the others
+	for request := (index.VersionRequest{Below: terms.Version}); ; {
+		segments, err := index.ListEarlierBlocks.Call(ctx, x.env.Core, request)
+		if err != nil || len(segments) == 0 {
+			return rebuilt, cmp.Or(failure, err)
+		}
+		for _, s := range segments {
+			if request.After = s.Ref; s.Space == failed {
+				continue
+			}
+			if !x.cache.getBlock(s.Ref).lacksTerms() { // the stored version decides
+				x.cache.removeBlock(s.Ref)
+			}
+			if err := x.updateBlock(ctx, s.Ref, nil); err == nil {
+				rebuilt++
+			} else if failed = s.Space; !errors.Is(err, content.ErrUnreadable) {
+				failure = err
+			}
+		}
+	}
+}
 
 // upgradeIndex rebuilds the blocks that the index key does not authenticate, and then enforces the key.
 // It keeps watching, because a restored KMS may have a new key.
