@@ -37,6 +37,7 @@ before(async () => {
   await page.evaluate(async ({ url, credentials, count }) => {
     const client = await (await import(`${url}/sdk/v1/sotto.js`)).connectMessaging({ server: url, credentials: async () => credentials })
     await Promise.all(Array.from({ length: count - 1 }, () => client.createGroup({ title: 'Team', members: [] })))
+    await client.createGroup({ title: 'Sales Europe', members: [] })
     await client.createGroup({ title: 'Operations', members: [] })
   }, { url: server.url, credentials: { email: alice.email, password }, count: spaces })
   await page.close()
@@ -44,6 +45,7 @@ before(async () => {
   await alice.openSpace('Operations')
   await alice.send('The red team found a red NullPointerException in Kubernetes 👍🏽')
   await alice.send(`<@${await alice.account('accountName')}> shipped 🎉`)
+  await alice.send("Merci à l'équipe: προσφορά, الفاتورة, INC0012345")
   await alice.send('髙橋さんとの打ち合わせ team red 회의는 มีประชุมตอนเช้า')
 }, { timeout: 240_000 })
 
@@ -69,6 +71,17 @@ test('the device and the service mark the same matches', { timeout }, async () =
     await alice.search('@alice shipped', ['Alice', 'shipped'])
     await alice.search('"red team"', ['red team'])
     await alice.search('pointer ku* 👍', ['NullPointerException', 'Kubernetes', '👍🏽'])
+    await alice.search('equipe ΠΡΟΣΦΟΡΑ فاتورة 12345', ["l'équipe", 'προσφορά', 'الفاتورة', 'INC0012345'])
+    await alice.search('team -kubernetes', ['team'])
+    await alice.search('merci OR shipped -@alice', ['Merci'])
+    for (const [text, status] of [
+      ['from:me in:oper', '4 results'], ['in:Operations -team', '2 results'], ['merci in:"Sales Europe"', 'No m'],
+      ['merci from:nobody', 'No sender matches “nobody”'], ['merci in:team', 'matches several conversations'], ['merci -from:me', 'Use from: only once'],
+    ]) {
+      await alice.search(text, [])
+      await alice.see('.msg-search', status)
+    }
+    await alice.search('merci OR shipped from:"alice moreau" in:#operations', ['Merci', 'shipped'])
   }
   await checkQueries()
   await alice.see('.msg-search-note', 'Only the messages loaded')

@@ -20,25 +20,54 @@ export const kanjiVariants = `
 產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱
 `;
 const otherVariants = "ぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'";
-const variants = new Map((kanjiVariants + otherVariants).trim().split(/\s/).map((pair) => [...pair] as [string, string]));
-const ignorable = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+/** Characters, each followed by what people type in its place. */
+export const typedLetters = `
+œoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг
+ٱا ىي یي کك ةه ەه ہه
+ךכ םמ ןנ ףפ ץצ
+ँं ൺണ് ൻന് ർര് ൽല് ൾള്
+`;
+const variants = new Map((kanjiVariants + otherVariants + typedLetters).trim().split(/\s/).map(([written, ...typed]) => [written, typed.join('')]));
+/** A pattern for the characters across which a word continues (UAX #29), such as the soft hyphen. */
+export const transparent = '(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]';
+const ignorable = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+
+/** The vowel signs and tone marks of Thaana and of the Brahmic scripts are not optional, but the nukta is. */
+function isOptionalMark(character: string): boolean {
+  const code = character.charCodeAt(0);
+  const isWithin = (first: number, last: number): boolean => code >= first && code <= last;
+  if (isWithin(0x900, 0xcff)) return code % 0x80 === 0x3c || isWithin(0x951, 0x954);
+  if (code < 0x900) return !isWithin(0x780, 0x7bf) && /\p{Mn}/u.test(character);
+  return isWithin(0x135d, 0x135f) || isWithin(0x1ab0, 0x1aff) || isWithin(0x1dc0, 0x1dff);
+}
+
+/** Unicode encodes digits in whole sets from 0 to 9. */
+function foldDigit(code: number): string {
+  let value = 0;
+  while (/\p{Nd}/u.test(String.fromCodePoint(code - value - 1))) value++;
+  return String(value % 10);
+}
+
 const katakanaOffset = 0x60;
 const minLoanwordLength = 4;
 // The endings of a verb's continuative form, which compound nouns may omit.
 const okurigana = '(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)';
 const kanjiWithOkurigana = new RegExp(`(\\p{Script=Han})(${okurigana}?)`, 'gu');
+/** What Arabic and Hebrew attach to the beginning of a word, in the order in which it combines. */
+export const proclitics = 'و ف لل ب ك ل ال ו כש ש ב כ ל מ ה'.split(' ');
 /** The particles that rarely end a noun. */
 export const koreanParticles = '에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에'.split(' ');
 const koreanParticle = new RegExp(`(?<=..)(?:${koreanParticles.join('|')})$`, 'u');
 
 function foldCharacter(character: string): string {
-  if (ignorable.test(character)) return '';
-  let base = /\p{Script=Latin}/u.test(character) ? [...character.normalize('NFD')][0]! : character;
+  if (ignorable.test(character) || isOptionalMark(character)) return '';
+  if (/\p{Nd}/u.test(character)) return foldDigit(character.codePointAt(0)!);
+  let base = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(character) ? [...character.normalize('NFD')][0]! : character;
   if (/[ァ-ヶ]/.test(base)) base = String.fromCharCode(base.charCodeAt(0) - katakanaOffset);
   return variants.get(base) ?? base.replace('ß', 'ss');
 }
 
-/** Folds case, Latin diacritics, kana type, kanji form and skin tones of a text in NFKC. */
+/** Folds case, optional marks, digits, kana type, kanji form and skin tones of a text in NFKC. */
 export const foldSpelling = (text: string): string => text.toLowerCase().replace(/\P{ASCII}/gu, foldCharacter);
 
 /** Also folds 々, ヴァ and ヶ月. `offsets` has the position in `text` of each code unit, and of the end. */

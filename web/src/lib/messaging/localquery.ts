@@ -1,30 +1,31 @@
 // Matches a query on the device, by those rules of the search service that need no dictionary
 // (docs/reference/messaging-services.md#terms).
 
-import { buildVariantPattern, foldRun, foldSpelling, koreanParticles } from './folding';
+import { buildVariantPattern, foldRun, foldSpelling, koreanParticles, transparent } from './folding';
+import { unspaced } from './matches';
+import { listBareForms, listDigraphForms, listSubstitutes } from './variants';
 
 const minPrefixLength = 3;
 const minHashLength = 7;
 const maxJoinedWords = 4;
 const minJoinedNumber = 7;
 
-const unspaced = `${['Han', 'Hiragana', 'Katakana', 'Hangul', 'Thai', 'Lao', 'Khmer', 'Myanmar'].map((script) => `\\p{Script=${script}}`).join('')}\\u30fc`;
 const letter = `(?:(?![${unspaced}])[\\p{L}\\p{Nd}]\\p{M}*)`;
 const symbol = '\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*';
 const tokenPattern = new RegExp([
   `([${unspaced}][${unspaced}\\p{Variation_Selector}\\u200b]*)`,
-  '[1-9]\\d{0,2}(?:,\\d{3})+\\b', '[A-Za-z](?:\\+\\+|#)', `${letter}+(?:['\\u2019]${letter}+)*`,
+  '[1-9]\\d{0,2}(?:,\\d{3})+\\b', '[A-Za-z](?:\\+\\+|#)', `${letter}+(?:(?:['\\u2019]|${transparent})+\\p{M}*${letter}+)*`,
   '\\p{Regional_Indicator}{2}', `${symbol}(?:\\u200d${symbol})*`,
 ].join('|'), 'gu');
-const partBoundary = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u;
+const partBoundary = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u;
 
 /** A word, an emoji, or a run of a script without spaces. */
 interface Token { readonly written: string; readonly start: number; readonly end: number; readonly isRun: boolean }
-interface Term extends Token { readonly exact: boolean; readonly prefix: boolean }
+interface Term extends Token { readonly exact: boolean; readonly prefix: boolean; readonly substitutes: readonly string[] }
 interface Clause { readonly terms: readonly Term[]; readonly joined: string | undefined }
 type Span = readonly [start: number, end: number];
 
-const markdownLink = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g;
+const markdownLink = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g;
 /** Puts the hidden targets of links after the text, so that phrases match what readers see. */
 const moveLinkTargets = (text: string): string => [text.replace(markdownLink, '$1'), ...Array.from(text.matchAll(markdownLink), (link) => link[2])].join('\n');
 const innerMarkup = new RegExp(`(?<=[${unspaced}])(?:[*\`]|~~)+(?=[${unspaced}])`, 'gu');
@@ -41,14 +42,16 @@ function listJoinedForms(text: string, tokens: readonly Token[]): Token[] {
   let first = 0;
   return tokens.flatMap(({ end, isRun }, i) => {
     const next = tokens[i + 1];
-    if (next && !isRun && !next.isRun && /^[-\u2010\u2212]$/.test(text.slice(end, next.start))) return [];
+    if (next && !isRun && !next.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(text.slice(end, next.start))) return [];
     const words = tokens.slice(first, i + 1);
     first = i + 1;
     if (isRun || words.length > maxJoinedWords) return [];
     const folded = words.map((word) => foldWord(word.written)).join('-');
     const written = folded.replace(/['-]/g, '');
     const changesMeaning = /'(?:d|ll)$/.test(folded) || (/\d-\d/.test(folded) && written.length < minJoinedNumber);
-    return written === folded || changesMeaning ? [] : [{ written, start: words[0]!.start, end, isRun }];
+    if (written === folded || changesMeaning) return [];
+    const bare = words.length > 1 ? listBareForms(folded.replaceAll('-', '')) : [];
+    return [written, ...bare].map((form) => ({ written: form, start: words[0]!.start, end, isRun }));
   });
 }
 
@@ -60,11 +63,11 @@ function isKoreanParticle({ written, start }: Token, previous?: Token): boolean 
 
 /** Returns the sequences of adjacent terms: phrases, and words that punctuation joins. */
 function parseClauses(query: string): Clause[] {
-  return normalizeText(query).split(/["“”„]/).flatMap((part, i) => {
+  return query.split('"').flatMap((part, i) => {
     const clauses: Term[][] = [];
     const tokens = splitTokens(part);
     for (const [position, token] of tokens.entries()) {
-      const term = { ...token, exact: i % 2 === 1, prefix: part[token.end] === '*' };
+      const term = { ...token, exact: i % 2 === 1, prefix: part[token.end] === '*', substitutes: listSubstitutes(token.written, part.slice(token.end)) };
       const previous = tokens[position - 1];
       const isJoined = previous && (term.exact || (!previous.isRun && !term.isRun && /^[^\s,;、。]+$/.test(part.slice(previous.end, term.start))));
       if (isJoined) clauses.at(-1)!.push(term);
@@ -75,22 +78,27 @@ function parseClauses(query: string): Clause[] {
   });
 }
 
-function compileWord({ written, exact, prefix }: Term): (token: Token) => Span[] {
-  const wanted = foldWord(written);
+function compileSpelling(wanted: string, { exact, prefix }: Term): (written: string) => boolean {
   const impliesPrefix = !exact && /^[\p{L}\p{Nd}]/u.test(wanted) && wanted.length >= (/^\d+$/.test(wanted) ? minHashLength : minPrefixLength);
   const isContinuation = (form: string): boolean =>
     form.startsWith(wanted) && (prefix || (impliesPrefix && (isHash(form) || !/^\d\d/.test(form.slice(wanted.length - 1)))));
-  return (token) => {
-    const folded = foldWord(token.written);
-    if (token.isRun || !folded.includes(wanted)) return [];
-    const parts = isHash(folded) ? [folded] : token.written.split(partBoundary).map(foldWord);
-    const found = folded === wanted || (!exact && parts.includes(wanted)) || parts.some((_, i) => isContinuation(parts.slice(i).join('')));
-    return found ? [[token.start, token.end]] : [];
+  return (written) => {
+    const folded = foldWord(written);
+    if ([folded, ...listBareForms(folded), ...listDigraphForms(written)].some((form) => form === wanted || isContinuation(form))) return true;
+    if (!folded.includes(wanted) || (isHash(folded) && !/^[a-f]+\d+$/.test(folded))) return false;
+    const parts = written.split(partBoundary).map(foldWord);
+    const isWanted = (part: string): boolean => part === wanted || part.replace(/^0+(?=[1-9]\d\d)/, '') === wanted;
+    return parts.some((part, i) => (!exact && isWanted(part)) || isContinuation(parts.slice(i).join('')));
   };
 }
 
+function compileWord(term: Term): (token: Token) => Span[] {
+  const spellings = [foldWord(term.written), ...(term.exact ? [] : term.substitutes)].map((wanted) => compileSpelling(wanted, term));
+  return ({ written, start, end, isRun }) => (!isRun && spellings.some((matches) => matches(written)) ? [[start, end]] : []);
+}
+
 function compileRun({ written, exact, prefix }: Term, fromStart: boolean, toEnd: boolean): (token: Token) => Span[] {
-  const wanted = foldRun(written).folded; // it has no ASCII, and so no syntax of a pattern
+  const wanted = foldRun(written).folded; // it has no ASCII but digits, and so no syntax of a pattern
   const pattern = new RegExp((fromStart ? '^' : '') + (exact ? wanted : buildVariantPattern(wanted)) + (toEnd && !prefix ? '$' : ''), 'gu');
   return (token) => {
     if (!token.isRun) return [];
@@ -122,15 +130,47 @@ function findJoined({ terms, joined }: Clause, tokens: readonly Token[], forms: 
   return (joined ? [...forms, ...tokens] : forms).filter(({ written }) => [wanted, `${wanted}s`].includes(foldWord(written)));
 }
 
+// A quotation mark before the last letter of a Hebrew word stands for a gershayim.
+const hebrewAcronym = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu;
+const isExclusion = (field: string): boolean => /^-[\p{L}\p{So}"@:]/u.test(field);
+
+/** Normalizes a query, and splits it at the spaces outside quotation marks. */
+export function splitFields(query: string): string[] {
+  return normalizeText(query).replace(/[“”„]/g, '"').replace(hebrewAcronym, '\u05f4').match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+}
+
+/** An OR that lacks an operand is a word. */
+function splitAlternatives(fields: readonly string[]): string[] {
+  const alternatives: string[][] = [[]];
+  for (const [i, field] of fields.entries()) {
+    if (field === 'OR' && alternatives.at(-1)!.length > 0 && i < fields.length - 1) alternatives.push([]);
+    else alternatives.at(-1)!.push(field);
+  }
+  return alternatives.map((words) => words.join(' '));
+}
+
+type Conjunction = (Clause & { findMatches: ReturnType<typeof compileClause> })[];
+
+function compileConjunctions(texts: readonly string[]): Conjunction[] {
+  return texts.map((text) => parseClauses(text).map((clause) => ({ ...clause, findMatches: compileClause(clause.terms) }))).filter(({ length }) => length > 0);
+}
+
 /** Compiles a query to a function that returns the matching parts of a text, or null if it does not match. */
 export function compileQuery(query: string): (text: string) => string[] | null {
-  const clauses = parseClauses(query).map((clause) => ({ ...clause, findMatches: compileClause(clause.terms) }));
+  const fields = splitFields(query);
+  const exclusions = compileConjunctions(fields.filter(isExclusion));
+  const alternatives = compileConjunctions(splitAlternatives(fields.filter((field) => !isExclusion(field))));
+  const matchesAll = alternatives.length === 0 && (exclusions.length > 0 || fields.join() === '*');
   return (written) => {
     const text = normalizeText(written);
     const tokens = splitTokens(text);
     const forms = listJoinedForms(text, tokens);
-    const found = clauses.map((clause) =>
-      clause.findMatches(text, tokens).concat(findJoined(clause, tokens, forms).map(({ start, end }) => text.slice(start, end))));
-    return found.length > 0 && found.every((matches) => matches.length > 0) ? [...new Set(found.flat())] : null;
+    const findAll = (clauses: Conjunction): string[] => {
+      const found = clauses.map((clause) =>
+        clause.findMatches(text, tokens).concat(findJoined(clause, tokens, forms).map(({ start, end }) => text.slice(start, end))));
+      return found.every((matches) => matches.length > 0) ? found.flat() : [];
+    };
+    const matches = [...new Set(alternatives.flatMap(findAll))];
+    return (matchesAll || matches.length > 0) && exclusions.flatMap(findAll).length === 0 ? matches : null;
   };
 }

@@ -9,5 +9,6 @@ test('matches are located in the original spelling', () => {
   expect(marked('😀 cafe\u0301 c++ (x)', 'café', 'c++', '(x)')).toEqual(['cafe\u0301', 'c++', '(x)']);
   expect(marked('㍿', '株式', '会社')).toEqual(['㍿']);
   expect(marked('ΟΔΟΣ', 'οδος')).toEqual(['ΟΔΟΣ']);
+  expect(marked('το αυτοκίνητο, कल कला निकल', 'το', 'कल')).toEqual(['το', 'कल']);
   expect(marked('text', '')).toEqual([]);
 });

@@ -1,6 +1,8 @@
 // Finds words in text, regardless of case and of character width.
 
-const wordCharacter = '[\\p{Script=Latin}\\p{Nd}]';
+/** @internal The content of a character class for the scripts that do not put spaces around their words. */
+export const unspaced = `${['Han', 'Hiragana', 'Katakana', 'Hangul', 'Thai', 'Lao', 'Khmer', 'Myanmar'].map((script) => `\\p{Script=${script}}`).join('')}\\u30fc`;
+const wordCharacter = `(?![${unspaced}])[\\p{L}\\p{Nd}]\\p{M}*`;
 const startsAsWord = new RegExp(`^${wordCharacter}`, 'u');
 const endsAsWord = new RegExp(`${wordCharacter}$`, 'u');
 // NFKC composes a character with the marks that follow it, including half-width voicing marks.
@@ -21,7 +23,7 @@ export interface TextRange {
 /** Locates the `matches` of a search hit in a text. The ranges are in order and do not overlap. */
 export function locateMatches(text: string, matches: readonly string[]): TextRange[] {
   const patterns = matches.map(fold).filter(Boolean).sort((a, b) => b.length - a.length).map((word) =>
-    (startsAsWord.test(word) ? `(?<!${wordCharacter})` : '') + escapePattern(word) + (endsAsWord.test(word) ? `(?!${wordCharacter})` : ''));
+    (startsAsWord.test(word) ? `(?<!${wordCharacter})` : '') + escapePattern(word) + (endsAsWord.test(word) ? `(?!\\p{M}|${wordCharacter})` : ''));
   if (patterns.length === 0) return [];
   let folded = '';
   const sources: TextRange[] = []; // of each code unit of `folded`

@@ -1,14 +1,15 @@
 // Messages store a mention as an account and a typed emoji code as its emoji, so a query names those too.
 
 import type { Directory, Person } from '../../../lib/messaging/directory';
+import { foldSpelling } from '../../../lib/messaging/folding';
 
 const maxAliases = 64;
 const maxPeoplePerWord = 20;
 const maxWords = 32;
 const minPrefixLength = 3;
-const honorific = /(?<=.)(?:\u3055\u3093|\u3055\u307e|\u304f\u3093|\u69d8)$/u;
+export const honorific = /(?<=.)(?:\u3055\u3093|\u3055\u307e|\u304f\u3093|\u69d8)$/u;
 
-const foldName = (text: string): string => text.normalize('NFKD').replace(/[\u0300-\u036f]/g, '').normalize('NFC').toLowerCase();
+const foldName = (text: string): string => foldSpelling(text.normalize('NFKC'));
 
 function hasName({ name }: Person, word: string): boolean {
   const [folded, wanted] = [foldName(name), foldName(word)];
@@ -29,7 +30,7 @@ async function resolveWord(directory: Directory, word: string, named: readonly P
 
 /** Only a word that begins with an at sign is sent to the directory, which must not learn the rest of a query. */
 export async function findAliases(directory: Directory, text: string): Promise<Record<string, string[]>> {
-  const words = [...new Set(text.normalize('NFKC').match(/"[^"]+"|:[\w+-]+:|[^\s"]+/g))].slice(0, maxWords);
+  const words = [...new Set(text.normalize('NFKC').match(/"[^"]+"|:[\w+-]+:|[^\s"-][^\s"]*/g))].slice(0, maxWords);
   // Offline, the words still match as text.
   const named = await Promise.all(words.map(async (word) => (/^@./.test(word) ? directory.findMany(word.slice(1).replace(honorific, ''), 0).catch(() => []) : [])));
   const resolved = await Promise.all(words.map(async (word, i) => [word, await resolveWord(directory, word, named[i]!).catch(() => [])] as const));

@@ -7,6 +7,7 @@ import type { MessagingClient } from '../../../lib/messaging/client';
 import { Button, IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { describeError, m } from '../../../ui/text/messaging';
+import { t } from '../../../ui/text/search';
 import { s } from '../../../ui/text/spaces';
 import { useSelector } from '../context';
 import { isComposing, moveFocus } from '../keyboard';
@@ -14,6 +15,7 @@ import { pathOfSpace } from '../route';
 import { SearchFilters, buildQuery } from './filters';
 import type { Filters } from './filters';
 import { HitLink } from './hit';
+import { badOperator } from './operators';
 import { useMessageSearch } from './results';
 import type { SearchState } from './results';
 
@@ -56,25 +58,25 @@ export function SearchPanel({ initialText, input, onClose }: { initialText: stri
             return <li key={path} onClick={() => setOpened(path)}><HitLink hit={hit} path={path} isCurrent={path === opened} /></li>;
           })}
         </ul>
-        {Boolean(error || results?.next) && <Button small action="more-results" onClick={search.loadMore}>{m(error ? 'retry' : 'searchMore')}</Button>}
+        {(error ? error.code !== badOperator : Boolean(results?.next)) && <Button small action="more-results" onClick={search.loadMore}>{m(error ? 'retry' : 'searchMore')}</Button>}
       </div>
     </section>
   );
 }
 
-function describeLimits(client: MessagingClient, { query, results }: SearchState): string | null {
+function describeLimits(client: MessagingClient, { results }: SearchState): string | null {
   if (!results) return null;
-  const foreign = client.spaces.some(({ id, info }) => info.host && (!query?.space || id === query.space));
-  if (results.scope === 'loaded') return m(foreign && query?.space ? 'searchForeignLoaded' : 'searchLoadedOnly');
+  const foreign = client.spaces.some(({ id, info }) => info.host && (!results.space || id === results.space));
+  if (results.scope === 'loaded') return m(foreign && results.space ? 'searchForeignLoaded' : 'searchLoadedOnly');
   if (results.indexing) return s('search.indexing');
   if (results.incomplete) return m('searchIncomplete');
   return foreign ? m('searchForeignOmitted') : null;
 }
 
 function describeStatus({ error, loading, results }: SearchState, count: number): string {
-  if (error) return describeError(error);
+  if (error) return error.code === badOperator ? error.message : describeError(error.code);
   if (loading) return m('searching');
-  if (!results) return m('searchHelp');
+  if (!results) return `${m('searchHelp')} ${t('help')}`;
   if (count === 0 && results.scope === 'loaded') return s('search.noneLoaded');
   if (count === 0 && (results.indexing || results.incomplete)) return s('search.noneYet');
   return m(results.next ? 'searchCountMore' : count === 0 ? 'searchCountNone' : count === 1 ? 'searchCountOne' : 'searchCount', { count });

@@ -1,19 +1,24 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { failureOf } from '../../../lib/api';
+import type { Failure } from '../../../lib/api';
 import type { Message } from '../../../lib/messaging/message';
 import type { SearchQuery, SearchResults } from '../../../lib/messaging/search';
 import type { Space } from '../../../lib/messaging/space';
 import { useMessaging } from '../context';
 import { findAliases } from './aliases';
+import { applyOperators } from './operators';
 
 const firstRepeatMs = 1000;
 const maxRepeatMs = 30_000;
 
+/** Results with the ID of the one space that was searched, if any. */
+type Page = SearchResults & Pick<SearchQuery, 'space'>;
+
 export interface SearchState {
   readonly query: SearchQuery | null;
-  readonly results: SearchResults | null;
+  readonly results: Page | null;
   readonly loading: boolean;
-  readonly error: string;
+  readonly error: Failure | null;
   /** Whether the user has asked for more than the first page. */
   readonly extended?: boolean;
 }
@@ -27,10 +32,10 @@ export interface MessageSearch extends SearchState {
 
 function createState(query: SearchQuery): SearchState {
   const text = query.text.trim();
-  return { query: text ? { ...query, text } : null, results: null, loading: text !== '', error: '' };
+  return { query: text ? { ...query, text } : null, results: null, loading: text !== '', error: null };
 }
 
-function appendPage(previous: SearchResults | null, page: SearchResults): SearchResults {
+function appendPage(previous: Page | null, page: Page): Page {
   if (!previous) return page;
   return { ...page, hits: [...previous.hits, ...page.hits], incomplete: page.incomplete || previous.incomplete, indexing: page.indexing || previous.indexing };
 }
@@ -46,14 +51,17 @@ export function useMessageSearch(initial: SearchQuery): MessageSearch {
   const { client } = useMessaging();
   const [state, setState] = useState(() => createState(initial));
   const { query, results, loading } = state;
-  const searchMessages = async (page: SearchQuery): Promise<SearchResults> => client.search({ ...page, aliases: await findAliases(client.directory, page.text) });
+  const searchMessages = async (typed: SearchQuery): Promise<Page> => {
+    const page = await applyOperators(client, typed);
+    return { ...await client.search({ ...page, aliases: await findAliases(client.directory, page.text) }), space: page.space };
+  };
   useLayoutEffect(() => {
     if (!query || !loading) return;
     const finishRequest = (update: (current: SearchState) => Partial<SearchState>): void =>
       setState((current) => (current.query === query ? { ...current, ...update(current), loading: false } : current));
     searchMessages(results ? { ...query, before: results.next } : query).then(
       (page) => finishRequest((current) => ({ results: appendPage(current.results, page) })),
-      (e: unknown) => finishRequest(() => ({ error: failureOf(e).code })),
+      (e: unknown) => finishRequest(() => ({ error: failureOf(e) })),
     );
   }, [query, loading]);
   // The first page follows a growing index. A longer list stays as it is, so that the user keeps their place.
@@ -72,5 +80,5 @@ export function useMessageSearch(initial: SearchQuery): MessageSearch {
     return () => { active = false; };
   }, [query, followsIndex]);
   useLayoutEffect(() => client.on('message', (space, message) => setState((current) => replaceMessage(current, space, message))), [client]);
-  return { ...state, setQuery: (next) => setState(createState(next)), loadMore: () => setState((current) => ({ ...current, loading: true, error: '', extended: current.results !== null })) };
+  return { ...state, setQuery: (next) => setState(createState(next)), loadMore: () => setState((current) => ({ ...current, loading: true, error: null, extended: current.results !== null })) };
 }
