@@ -119,5 +119,5 @@ func (r *Recognizer) transcribeWAV(file io.Reader) (string, error) {
 	cmd.Dir = r.dir
 	words, err := cmd.Output()
 	r.AnsweredAt.Store(new(time.Now()))
-	return " " + string(words) + r.Marker + "\n", err
+	return " " + string(words) + " " + r.Marker + "\n", err
 }

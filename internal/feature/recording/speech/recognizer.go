@@ -71,7 +71,7 @@ func (r *Recognizer) Hostname() string { return r.endpoint.Hostname() }
 func (r *Recognizer) Transcribe(ctx context.Context, pcm []int16, language string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	form, contentType := encodeForm(pcm, r.cfg.Model, language)
+	form, contentType := r.encodeForm(pcm, language)
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, r.endpoint.String(), form)
 	if err != nil {
 		return "", err
@@ -147,11 +147,16 @@ func parseResponse(body []byte) (string, error) {
 }
 
 // encodeForm ignores errors, because a bytes.Buffer returns none.
-func encodeForm(pcm []int16, model, language string) (_ *bytes.Buffer, contentType string) {
+func (r *Recognizer) encodeForm(pcm []int16, language string) (_ *bytes.Buffer, contentType string) {
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)
-	_ = form.WriteField("model", model)
+	_ = form.WriteField("model", r.cfg.Model)
 	_ = form.WriteField("response_format", "json")
+	// With timestamps, whisper.cpp wraps lines between tokens, which can be parts of one character. Other
+	// servers may refuse an unknown field.
+	if strings.HasSuffix(r.endpoint.Path, "/inference") {
+		_ = form.WriteField("no_timestamps", "true")
+	}
 	if primary, _, _ := strings.Cut(language, "-"); primary != Undetermined { // the API takes no region
 		_ = form.WriteField("language", primary)
 	}

@@ -87,6 +87,10 @@ func TestBusyRecognizerIsAskedAgain(t *testing.T) {
 
 func TestCleanText(t *testing.T) {
 	for text, want := range map[string]string{
+		" the new reimb\nursement\n rules.\n": "the new reimbursement rules.",
+		"経費の精\n算です。\n":                        "経費の精算です。",
+		" (wind blow\ning)\n":                 "",
+		"two\nlines":                          "two lines",
 		" [BLANK_AUDIO]\n":                    "",
 		" (wind blowing) *sighs*\n ♪♪ ...\n":  "",
 		"（音楽）\nおはようございます。\n":                  "おはようございます。",
@@ -107,4 +111,16 @@ func FuzzResponse(f *testing.F) {
 			t.Fatalf("%q is no valid caption", text)
 		}
 	})
+}
+
+func TestOnlyWhisperCppIsAskedNotToWrap(t *testing.T) {
+	for path, want := range map[string]bool{"/inference": true, "/v1": false} {
+		r, err := NewRecognizer(Config{URL: "http://127.0.0.1" + path})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if form, _ := r.encodeForm(nil, "en"); strings.Contains(form.String(), "no_timestamps") != want {
+			t.Errorf("%s: want no_timestamps: %t", path, want)
+		}
+	}
 }

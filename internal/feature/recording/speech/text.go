@@ -20,7 +20,12 @@ var (
 
 // cleanText returns the words of a transcription as one line.
 func cleanText(text string) string {
+	// whisper.cpp ends each segment with a line break, even inside a word. A new word has its own space.
+	isSegmented := strings.HasSuffix(text, "\n")
 	text = soundLine().ReplaceAllString(marker().ReplaceAllString(e2eeformat.Sanitize(text), " "), "")
+	if isSegmented {
+		text = soundLine().ReplaceAllString(strings.ReplaceAll(text, "\n", ""), "")
+	}
 	text = strings.Join(strings.Fields(text), " ")
 	text = strings.ToValidUTF8(text[:min(len(text), maxTextBytes)], "")
 	if !strings.ContainsFunc(text, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsNumber(r) }) {
