@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 )
 
 // The limits of one filter or path.
@@ -80,14 +81,16 @@ func (p *parser) acceptSymbol(symbol string) (found bool) {
 	return found
 }
 
-func (p *parser) readWord() string {
+func (p *parser) readWord() string { return strings.ToLower(p.readExactWord()) }
+
+func (p *parser) readExactWord() string {
 	p.skipSpace()
 	word := p.rest
 	if end := strings.IndexAny(word, " \t\r\n[]()\""); end >= 0 {
 		word = word[:end]
 	}
 	p.rest = p.rest[len(word):]
-	return strings.ToLower(word)
+	return word
 }
 
 // acceptKeyword reads one of the keywords, or returns "" and reads nothing.
@@ -201,6 +204,7 @@ func (p *parser) readComparison(target path, op string) *Filter {
 		if !isEquality {
 			p.fail("%s does not apply to the boolean %s", op, name)
 		}
+		f.value = strings.ToLower(f.value)
 	case "meta.created", "meta.lastmodified":
 		if op != "co" && op != "sw" && op != "ew" {
 			f.instant = p.parseTime(f.value)
@@ -209,11 +213,12 @@ func (p *parser) readComparison(target path, op string) *Filter {
 	return f
 }
 
-// readValue returns a JSON string, number or boolean as text.
+// readValue returns a JSON string, number or boolean as text. It also takes a bare word as a string,
+// which RFC 7644 §3.4.2.2 forbids but the tutorial of Entra ID shows.
 func (p *parser) readValue() (value string) {
 	if p.skipSpace(); !strings.HasPrefix(p.rest, `"`) {
-		value = p.readWord()
-		if !json.Valid([]byte(value)) || value == "null" || value[0] == '{' {
+		value = p.readExactWord()
+		if value == "" || strings.EqualFold(value, "null") || value[0] == '{' || value[0] == '\'' || strings.ContainsRune(value, 0) || !utf8.ValidString(value) {
 			p.fail("expected a string in double quotes, a number, true or false")
 		}
 		return value

@@ -145,6 +145,10 @@ func (p *serviceProvider) Verify(ctx context.Context, r Request, response url.Va
 		return User{Claims: claims}, newError(Claims, "configure a persistent NameID at the provider, or set --claim subject=NAME (claims.subject) to a permanent attribute",
 			"the NameID is transient, so it changes at every sign-in")
 	}
+	if nameID.Value == "" && subjectClaim == NameIDClaim {
+		return User{Claims: claims}, newError(Claims, "configure the provider to send a NameID, or set --claim subject=NAME (claims.subject) to a permanent attribute",
+			"the assertion has no NameID")
+	}
 	u, err := claims.readUser(p.cfg.Rules, subjectClaim)
 	if u.Email == "" && p.cfg.Claims.Email == "" && strings.Contains(nameID.Value, "@") {
 		u.Email = claims.lookUp(NameIDClaim)
@@ -156,6 +160,15 @@ func (p *serviceProvider) parseResponse(m *Metadata, r Request, document []byte)
 	p.parsing.Lock()
 	defer p.parsing.Unlock()
 	sp := p.configureLibrary(m, r)
+	assertion, err := validateResponse(sp, r, document)
+	if lacksNameID(err) {
+		sp.SignatureVerifier = nameIDSupplier{}
+		return validateResponse(sp, r, document)
+	}
+	return assertion, err
+}
+
+func validateResponse(sp *saml.ServiceProvider, r Request, document []byte) (*saml.Assertion, error) {
 	assertion, err := sp.ParseXMLResponse(document, []string{r.Nonce}, sp.AcsURL)
 	if invalid := new(saml.InvalidResponseError); errors.As(err, &invalid) {
 		err = invalid.PrivateErr
@@ -184,8 +197,8 @@ func (p *serviceProvider) explainResponseError(err error, r Request) error {
 		return newError(Denied, "check that the user is assigned to the application, and read the provider's log; if it cannot issue a persistent NameID, set saml.nameIdFormat to unspecified", "status %v", err)
 	}
 	switch text := err.Error(); { // the library's sentinels for these have other causes too
-	case strings.Contains(text, "has no BaseID, NameID"):
-		return newError(Claims, "configure the provider to send a NameID", "the assertion has no NameID")
+	case lacksNameID(err):
+		return newError(Claims, "configure the provider to sign the assertion too, or to send a NameID", "the encrypted assertion has neither a signature nor a NameID")
 	case strings.Contains(text, "tripledes"):
 		return newError(Malformed, "configure the provider to encrypt with AES, or not to encrypt", "%v", err)
 	case strings.Contains(text, "CBC"):
