@@ -96,6 +96,26 @@ func TestOccurrences(t *testing.T) {
 	}
 }
 
+func TestZonesWithoutDefinition(t *testing.T) {
+	for id, want := range map[string]string{
+		"W. Europe Standard Time":               "1013T0800 0s",
+		`"Tokyo Standard Time"`:                 "1013T0100 0s",
+		"/mozilla.org/20050126_1/Europe/Berlin": "1013T0800 0s",
+		"/example.org/America/Argentina/Salta":  "1013T1300 0s",
+		"Customized Time Zone":                  "",
+		"/etc/passwd":                           "",
+	} {
+		if got, err := summarizeObject(strings.Replace(wrapEvent("DTSTART;TZID=?:20261013T100000"), "?", id, 1)); got != want || (err != nil) != (want == "") {
+			t.Errorf("%s: got %q (%v), want %q", id, got, err, want)
+		}
+	}
+	for _, names := range windowsZones {
+		if _, err := loadZoneAlias(names[0]); err != nil {
+			t.Errorf("%s: %v", names, err)
+		}
+	}
+}
+
 func TestRefusedObjects(t *testing.T) {
 	const start = "DTSTART:20260131T100000Z "
 	for _, c := range [][2]string{

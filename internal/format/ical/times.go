@@ -189,6 +189,9 @@ func (r *timeReader) readZone(id string) (zone, error) {
 			}
 		}
 	}
+	if err != nil {
+		location, err = loadZoneAlias(id)
+	}
 	return newZone(location), err
 }
 

@@ -37,6 +37,7 @@ const (
 // The errors of requests. Any other means that the server is unreachable or faulty.
 var (
 	ErrUnauthorized = errors.New("caldav: wrong user name or password")
+	ErrNoBasicAuth  = errors.New("caldav: the server does not offer Basic authentication")
 	ErrNotFound     = errors.New("caldav: no such calendar or event")
 	ErrChanged      = errors.New("caldav: the event has changed")
 	ErrRefused      = errors.New("caldav: the server refuses the request")
@@ -90,18 +91,33 @@ func (c Client) sendRequest(ctx context.Context, method, path string, header htt
 			return nil, nil, ErrTooLarge
 		}
 		if base, path = target, response.Header.Get("Location"); response.StatusCode/100 != 3 {
-			return response, data, classifyStatus(method, response.StatusCode)
+			return response, data, classifyStatus(method, response)
 		}
 	}
 	return nil, nil, errors.New("caldav: too many redirects")
 }
 
-func classifyStatus(method string, status int) error {
+// classifyChallenges tells a wrong password from a server that accepts none with Basic authentication.
+func classifyChallenges(fields []string) error {
+	err := ErrUnauthorized
+	for challenge := range strings.SplitSeq(strings.Join(fields, ","), ",") {
+		switch scheme, _, _ := strings.Cut(strings.TrimSpace(challenge), " "); strings.ToLower(scheme) {
+		case "basic":
+			return ErrUnauthorized
+		case "digest", "ntlm", "negotiate":
+			err = fmt.Errorf("%w: it asks for %s", ErrNoBasicAuth, scheme)
+		}
+	}
+	return err
+}
+
+func classifyStatus(method string, response *http.Response) error {
+	status := response.StatusCode
 	switch {
 	case status/100 == 2:
 		return nil
 	case status == http.StatusUnauthorized:
-		return ErrUnauthorized
+		return classifyChallenges(response.Header.Values("WWW-Authenticate"))
 	case status == http.StatusNotFound, status == http.StatusGone:
 		return ErrNotFound
 	case status == http.StatusPreconditionFailed:

@@ -39,6 +39,22 @@ func TestRequestsStayOnTheServer(t *testing.T) {
 	}
 }
 
+func TestOtherSchemesAreNoWrongPassword(t *testing.T) {
+	for challenge, want := range map[string]string{
+		`Digest realm="Basic",qop="auth"`: "asks for Digest",
+		`Negotiate, basic realm="a"`:      "password",
+		``:                                "password",
+	} {
+		c := startServer(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("WWW-Authenticate", challenge)
+			w.WriteHeader(http.StatusUnauthorized)
+		})
+		if _, err := c.Discover(t.Context()); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %q", challenge, err, want)
+		}
+	}
+}
+
 func TestDiscoverOmitsReadOnlyCalendars(t *testing.T) {
 	const read = "<privilege><read/></privilege>"
 	for privileges, want := range map[string]int{"": 1, read: 0, read + "<privilege><write/></privilege>": 1, "<privilege><all/></privilege>": 1} {

@@ -13,6 +13,7 @@ import (
 const (
 	stateOK           = "ok"
 	stateUnauthorized = "unauthorized"
+	stateNoBasicAuth  = "no-basic-auth"
 	stateNoCalendar   = "no-calendar"
 	stateTooLarge     = "too-large"
 	stateReconnect    = "reconnect"
@@ -57,6 +58,8 @@ func describeState(err error) string {
 		return stateOK
 	case errors.Is(err, caldav.ErrUnauthorized):
 		return stateUnauthorized
+	case errors.Is(err, caldav.ErrNoBasicAuth):
+		return stateNoBasicAuth
 	case errors.Is(err, caldav.ErrNotFound), errors.Is(err, caldav.ErrRefused):
 		return stateNoCalendar
 	case errors.Is(err, caldav.ErrTooLarge):

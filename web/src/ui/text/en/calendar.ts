@@ -27,6 +27,7 @@ export default {
   'state.pending': 'Waiting for the first synchronization.',
   'state.off': 'The calendar sync service is not running, so your calendar is not updated.',
   'state.unauthorized': 'The calendar server does not accept this user name and password.',
+  'state.no-basic-auth': 'The calendar server asks for Digest or Windows authentication. Ask its administrator to turn on Basic authentication.',
   'state.no-calendar': 'The calendar was not found. Check in your calendar app that it exists, and connect again.',
   'state.too-large': 'The upcoming events of this calendar are too large to synchronize.',
   'state.reconnect': 'This connection is no longer valid. Connect again.',
