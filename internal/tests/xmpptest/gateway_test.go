@@ -101,6 +101,8 @@ func TestStanzas(t *testing.T) {
 	if drafts, repeated := s.awaitText("draft"), s.awaitText("yes"); len(drafts) != 1 || drafts[0].Text != "draft two" || len(repeated) != 2 {
 		t.Errorf("got %+v and %+v", drafts, repeated)
 	}
+	s.bob.Call("send_raw", "<message type='headline' to='"+aliceAddress+"'><body>disk full</body></message>")
+	s.awaitText("disk full")
 
 	for children, want := range map[string]string{
 		"<body>" + strings.Repeat("x", 30_001) + "</body>":                  "policy-violation",

@@ -124,7 +124,7 @@ func (s *session) routeStanza(ctx context.Context, stanza component.Element) (er
 		if shared := s.presence.recordPresence(route{to, from}, stanza); shared || kind != "subscribe" {
 			return nil
 		}
-	case stanza.Name != "message" || kind == "headline":
+	case stanza.Name != "message":
 		return nil
 	case kind == "error":
 		in.failure = parseFailure(stanza)
