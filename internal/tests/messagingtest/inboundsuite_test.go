@@ -61,10 +61,31 @@ func TestIncomingWebhookFromAlertmanager(t *testing.T) {
 	expectOutput(t, texts["Alerts"], "FIRING", "DiskFull", "db1")
 	expectOutput(t, texts["Generic"], "DiskFull", "ディスクの空きがありません")
 	must.WaitFor(t, "Alertmanager to accept both responses", func() bool { return strings.Count(alertmanager.Output(), "Notify success") >= 2 })
+
+	const groups = 100
+	var alerts []string
+	for i := range groups {
+		alerts = append(alerts, fmt.Sprintf(`{"labels": {"alertname": "Burst%d"}}`, i))
+	}
+	webhookSender{t, http.DefaultClient}.expect("200", "http://"+address+"/api/v2/alerts", "["+strings.Join(alerts, ",")+"]")
+	for arrived := map[string]bool{}; len(arrived) < 2*groups; {
+		text := awaitText(t, watcher).Message.Text
+		expectOutput(t, text, "Burst")
+		arrived[text] = true
+	}
 	for ctx := must.Context(t); sender.check("429 rate_limited 1", slack.URL, `{}`) != nil; {
 		must.Succeed(t, ctx.Err())
 	}
-	sender.expect("200 ok", generic.URL, `{"text": "another webhook is not limited"}`)
+	expectOutput(t, readLastMessage(t, space).Text, "exceeded its rate limit")
+	// Alertmanager repeats the requests that exceed the limit.
+	webhookSender{t, http.DefaultClient}.expect("200", "http://"+address+"/api/v2/alerts", "["+strings.ReplaceAll(strings.Join(alerts[:4], ","), "Burst", "Late")+"]")
+	for arrived := 0; arrived < 2*4; {
+		if strings.Contains(awaitText(t, watcher).Message.Text, "Late") {
+			arrived++
+		}
+	}
+	sender.expect("200 ok", generic.URL, `{"content": "`+strings.Repeat(`a long text\n`, 3000)+`another webhook is not limited"}`)
+	expectOutput(t, readLastMessage(t, space).Text, "another webhook is not limited")
 }
 
 func TestIncomingWebhookUnderPoliciesAndAfterRestore(t *testing.T) {

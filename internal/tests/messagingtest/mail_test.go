@@ -103,7 +103,7 @@ func TestIncomingMail(t *testing.T) {
 		smtp.expect(mailAccepted, inbox.Address, "--data", locateSample(t, "mutt-iso-2022-jp"))
 	}
 	smtp.expect("550 5.7.1 the From address", inbox.Address, "--h-From", "ann@example.com")
-	smtp.expect("554 5.6.0", inbox.Address, "--data", `Subject: qzvxsubject\n\nno author`)
+	smtp.expect("554 5.6.0", inbox.Address, "--data", `From: qzvxauthor@example.org\n\n`)
 	smtp.expect("550 5.1.1", "bob@example.com")
 
 	// Neither kind of secret works as the other, and released clients list no address as a webhook.
@@ -129,4 +129,28 @@ func TestIncomingMail(t *testing.T) {
 	must.WaitFor(t, "the counter", func() bool {
 		return strings.Contains(must.Get(site.Metrics(must.Context(t)))(t), `sotto_inbound_mail_total{outcome="duplicate"} 1`)
 	})
+}
+
+func TestIncomingMailKeepsItsMeaning(t *testing.T) {
+	suite.Require(t, suite.Integration)
+	t.Parallel()
+	smtp := newMailer(t, lab.ReserveAddress(t))
+	site := messaginglab.Start(t, fmt.Sprintf("[messaging]\ninbound_smtp_listen = %q\n", smtp.server))
+	enableMail(t, site)
+	space, inbox := createMailAddress(t, site.Admin, "@example.org")
+	smtp.awaitRecipient(inbox.Address)
+	const (
+		table         = "<table><tr><th>Host<th>Errors<th>Warnings<tr><td>db1<td><td bgcolor=red>7</table>"
+		withoutAuthor = `Subject: =?big5?B?s/i7+bPm?=\nContent-Type: text/html\n\n` + table
+	)
+	smtp.expect(mailAccepted, inbox.Address, "--data", withoutAuthor)
+	m := readLastMessage(t, space)
+	expectOutput(t, m.Webhook.Username+m.Text, "ann@example.org", "報價單", "| db1 |  | 7 |")
+	expectFile(t, space, m.Files[0], []byte(table+"\r\n"))
+	for _, sender := range []string{"ann@example.com", "<>"} {
+		smtp.expect("550 5.7.1 the From address", inbox.Address, "--data", withoutAuthor, "--from", sender)
+	}
+	runCtl(t, site, "features", "set", "files=off")
+	smtp.expect(mailAccepted, inbox.Address, "--data", withoutAuthor)
+	expectOutput(t, readLastMessage(t, space).Text, "| db1 |  | 7 |", "original is not attached")
 }

@@ -11,8 +11,8 @@ func TestLimitsSpareOtherWebhooks(t *testing.T) {
 	expectAllowed := func(what string, want int, selectURL func(byte) urlDigest) {
 		t.Helper()
 		got := 0
-		for i := range byte(200) {
-			if l.allowRequest(selectURL(i), address, now) {
+		for i := range addressBurst {
+			if l.allowRequest(selectURL(byte(i)), address, now) {
 				got++
 			}
 		}
@@ -27,4 +27,25 @@ func TestLimitsSpareOtherWebhooks(t *testing.T) {
 	expectAllowed("a valid webhook of the same address", webhookBurst, valid)
 	now = now.Add(time.Second)
 	expectAllowed("after Retry-After", 1, valid)
+	l.chargeMessage(valid(0), now)
+	now = now.Add(time.Second)
+	expectAllowed("after a long text", 0, valid)
+}
+
+func TestNoticesAreRare(t *testing.T) {
+	l, now, url := newLimits(), time.Now(), urlDigest{1}
+	expectNotice := func(what string, after time.Duration, want bool) {
+		t.Helper()
+		if got := l.claimNotice(url, now.Add(after)); got != want {
+			t.Errorf("%s: got %t", what, got)
+		}
+		l.markAccepted(url)
+	}
+	expectNotice("a guessed URL", 0, false)
+	expectNotice("the first refusal", 0, true)
+	expectNotice("during the attempt", time.Second, false)
+	expectNotice("after a failed attempt", requestTimeout, true)
+	l.postponeNotice(url, now)
+	expectNotice("after a notice", noticeInterval/2, false)
+	expectNotice("a later burst", noticeInterval, true)
 }

@@ -41,12 +41,12 @@ type incomingMail struct {
 
 // parseMessage charges the buffer for files that exceed the raw message, as uuencode's can many times
 // over. The caller releases in.charged.
-func (m *mailServer) parseMessage(ctx context.Context, raw []byte) (in incomingMail, err error) {
+func (m *mailServer) parseMessage(ctx context.Context, raw []byte, reversePath string) (in incomingMail, err error) {
 	if err := m.parsing.Acquire(ctx, 1); err != nil {
 		return in, err
 	}
 	defer m.parsing.Release(1)
-	if in.Message, err = mailformat.Parse(raw); err != nil {
+	if in.Message, err = mailformat.Parse(raw, reversePath); err != nil {
 		return in, err
 	}
 	var size int
@@ -126,14 +126,18 @@ func (p poster) postMail(ctx context.Context, c credential, in incomingMail) (er
 	}
 	defer u.cancelUnclaimed(ctx)
 	content := envelope.Message{Text: in.Text, Username: in.From.String()}
+	readContent := func() (envelope.Message, error) { return content, nil }
 	for i, f := range in.Files {
 		file, err := u.uploadFile(ctx, f, in.previews[i])
-		if err != nil {
+		if outcome := classifyMailResult(err); in.TextOnly != "" && (outcome == outcomeFilesRefused || outcome == outcomeQuotaExceeded) {
+			content.Text, content.Files = in.TextOnly, nil
+			return p.postMessage(ctx, c, wire.SourceMessage{ID: u.message.ID}, readContent)
+		} else if err != nil {
 			return err
 		}
 		content.Files = append(content.Files, file)
 	}
-	return p.postMessage(ctx, c, u.message, func() (envelope.Message, error) { return content, nil })
+	return p.postMessage(ctx, c, u.message, readContent)
 }
 
 // uploader encrypts the files of one message, and lists them in it.

@@ -17,12 +17,12 @@ func TestExpandingAttachmentsCountTowardTheBuffer(t *testing.T) {
 	m := &mailServer{buffered: semaphore.NewWeighted(50_000), parsing: semaphore.NewWeighted(1)}
 	const header = "From: ann@example.com\r\nContent-Type: application/pdf\r\nContent-Transfer-Encoding: uuencode\r\n\r\n"
 	raw := []byte(header + strings.Repeat("M\r\n", 1000)) // 45 zeros for each line
-	first := must.Get(m.parseMessage(t.Context(), raw))(t)
-	if second, err := m.parseMessage(t.Context(), raw); classifyMailResult(err) != outcomeRateLimited || second.charged != 0 {
+	first := must.Get(m.parseMessage(t.Context(), raw, ""))(t)
+	if second, err := m.parseMessage(t.Context(), raw, ""); classifyMailResult(err) != outcomeRateLimited || second.charged != 0 {
 		t.Errorf("with a full buffer: %d bytes charged, error %v", second.charged, err)
 	}
 	m.buffered.Release(first.charged)
-	must.Get(m.parseMessage(t.Context(), raw))(t)
+	must.Get(m.parseMessage(t.Context(), raw, ""))(t)
 }
 
 func TestPreviewsEndAtTheDeadline(t *testing.T) {

@@ -24,8 +24,9 @@ type mailSession struct {
 	lifetime context.Context
 	conn     net.Conn
 
-	mu         sync.Mutex // with BDAT, Data runs beside the commands
-	recipients []recipient
+	mu          sync.Mutex // with BDAT, Data runs beside the commands
+	reversePath string
+	recipients  []recipient
 }
 
 type recipient struct {
@@ -33,8 +34,13 @@ type recipient struct {
 	address string
 }
 
-// Mail accepts any reverse path. The list of senders applies to the From field, which members see.
-func (s *mailSession) Mail(string, *smtp.MailOptions) error { return nil }
+// Mail accepts any reverse path. The list of senders applies to the author that members see.
+func (s *mailSession) Mail(reversePath string, _ *smtp.MailOptions) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.reversePath = reversePath
+	return nil
+}
 
 // Rcpt refuses an address before any content is sent.
 func (s *mailSession) Rcpt(address string, _ *smtp.RcptOptions) error {
@@ -85,7 +91,7 @@ func (s *mailSession) Logout() error { return nil }
 // receiveMessage returns a reply for each recipient.
 func (s *mailSession) receiveMessage(r io.Reader) (recipients []recipient, replies []error) {
 	s.mu.Lock()
-	recipients = s.recipients
+	recipients, reversePath := s.recipients, s.reversePath
 	s.mu.Unlock()
 	raw, failure := s.readMessage(r)
 	defer s.server.buffered.Release(int64(len(raw)))
@@ -94,7 +100,7 @@ func (s *mailSession) receiveMessage(r io.Reader) (recipients []recipient, repli
 	defer cancel()
 	var message incomingMail
 	if failure == nil {
-		message, failure = s.server.parseMessage(ctx, raw)
+		message, failure = s.server.parseMessage(ctx, raw, reversePath)
 		defer s.server.buffered.Release(message.charged)
 	}
 	peer, _ := netip.ParseAddrPort(s.conn.RemoteAddr().String()) // of TCP

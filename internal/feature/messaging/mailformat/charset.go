@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
@@ -11,12 +12,18 @@ import (
 	"golang.org/x/text/encoding/japanese"
 	"golang.org/x/text/encoding/korean"
 	"golang.org/x/text/encoding/simplifiedchinese"
+	"golang.org/x/text/encoding/traditionalchinese"
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
-var japaneseWord = lazyregexp.New(`[ぁ-ー一-龠]{2}`)
+var (
+	japaneseWord = lazyregexp.New(`[ぁ-ー一-龠]{2}`)
+	// misreadWord matches another script that was decoded as Windows-1252.
+	misreadWord    = lazyregexp.New(`[¡-ÿ]{4}`)
+	codePagePrefix = lazyregexp.New(`^(?:cp|ibm|windows|win|dos)(?:codepage)?0*`)
+)
 
 func normalizeLabel(label string) string {
 	return strings.Map(func(r rune) rune {
@@ -39,35 +46,62 @@ func findEncoding(label string) (_ encoding.Encoding, known bool) {
 		return japanese.EUCJP, true
 	case "gb2312", "gbk", "gb18030", "cp936":
 		return simplifiedchinese.GB18030, true
+	case "hzgb2312":
+		return simplifiedchinese.HZGB2312, true
+	case "big5", "big5hkscs", "cnbig5", "csbig5", "cp950":
+		return traditionalchinese.Big5, true
+	case "latin2":
+		return charmap.ISO8859_2, true
+	case "latin9":
+		return charmap.ISO8859_15, true
+	case "macroman":
+		return charmap.Macintosh, true
 	case "euckr", "ksc56011987", "cp949":
 		return korean.EUCKR, true
 	case "iso88591", "latin1":
 		return charmap.Windows1252, true
 	case "iso88598i":
 		return charmap.ISO8859_8, true
-	case "tis620":
+	case "tis620", "iso885911":
 		return charmap.Windows874, true
 	case "utf16", "utf16be":
 		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM), true
 	case "utf16le":
 		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), true
 	}
+	e := indexCharmaps()[codePagePrefix().ReplaceAllString(label, "cp")]
+	return e, e != nil || strings.HasPrefix(label, "iso2022jp")
+}
+
+var indexCharmaps = sync.OnceValue(func() map[string]encoding.Encoding {
+	index := map[string]encoding.Encoding{}
 	for _, e := range charmap.All {
-		if table, ok := e.(*charmap.Charmap); ok && normalizeLabel(table.String()) == strings.Replace(label, "cp", "windows", 1) {
-			return e, true
+		if table, ok := e.(*charmap.Charmap); ok {
+			index[codePagePrefix().ReplaceAllString(normalizeLabel(table.String()), "cp")] = e
 		}
 	}
-	return nil, strings.HasPrefix(label, "iso2022jp")
-}
+	return index
+})
 
 // decodeText converts text to UTF-8. exact is false if characters may have been lost.
 func decodeText(raw []byte, label string) (text string, exact bool) {
 	e, known := findEncoding(label)
-	switch {
-	case !known:
-		return strings.ToValidUTF8(string(raw), "\ufffd"), utf8.Valid(raw) && !strings.HasSuffix(normalizeLabel(label), "utf7")
+	switch name := normalizeLabel(label); {
+	case strings.HasSuffix(name, "utf7"):
+		text = decodeUTF7(raw)
+	case strings.HasSuffix(name, "iso2022kr"):
+		text = decodeISO2022KR(raw)
+	case !known: // escapes, shifts and NULs show that valid UTF-8 is something else
+		text = strings.Map(func(r rune) rune {
+			if r == 0 || r == shiftOut || r == '\x1b' {
+				return utf8.RuneError
+			}
+			return r
+		}, string(raw))
 	case e == nil, e == charmap.Windows1252, e == japanese.ShiftJIS: // the usual defaults, so often wrong
-		text = decodeUnlabeled(raw, label)
+		if text = decodeUnlabeled(raw, label); text != string(raw) && misreadWord().MatchString(text) {
+			return text, false
+		}
 	default:
 		text = convertText(raw, e)
 	}
@@ -107,7 +141,7 @@ func convertText(raw []byte, e encoding.Encoding) string {
 // rewriteKatakana gives an escape sequence to the half-width katakana that Windows mailers write in
 // ISO-2022-JP with eight bits, or between SO and SI.
 func rewriteKatakana(raw []byte) []byte {
-	const shiftOut, shiftIn, toKatakana = 0x0e, 0x0f, "\x1b(I"
+	const toKatakana = "\x1b(I"
 	out, designation := make([]byte, 0, len(raw)), []byte("\x1b(B")
 	for i, c := range raw {
 		switch {

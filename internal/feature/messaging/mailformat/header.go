@@ -6,6 +6,7 @@ import (
 	"path"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -46,7 +47,7 @@ func (e entity) readField(name string) string {
 func (e entity) decodeField(name string) string { return cleanLine(decodeWords(e.readField(name))) }
 
 // parseAuthor accepts the unquoted punctuation in display names that package net/mail refuses.
-func (e entity) parseAuthor() (m Mailbox, _ error) {
+func (e entity) parseAuthor(reversePath string) (m Mailbox) {
 	field := e.readField("From")
 	structure := quotedOrComment().ReplaceAllStringFunc(field, func(text string) string { return strings.Repeat(" ", len(text)) })
 	start, end := strings.Index(structure, "<"), strings.LastIndex(structure, ">")
@@ -58,11 +59,28 @@ func (e entity) parseAuthor() (m Mailbox, _ error) {
 	} else {
 		m = Mailbox{Address: strings.TrimSpace(structure), Name: strings.Trim(quotedOrComment().FindString(field), `()"`)}
 	}
-	if len(e.header.Values("From")) != 1 || len(m.Address) > maxAddressBytes || !addressSyntax().MatchString(m.Address) {
-		return Mailbox{}, newError("it needs one From field with one address")
+	if len(e.header.Values("From")) != 1 || !isAddress(m.Address) {
+		if m = (Mailbox{Address: reversePath, Name: strings.TrimSuffix(field, "<>")}); !isAddress(reversePath) {
+			m.Address = "MAILER-DAEMON" // the customary name of the null reverse path
+		}
 	}
 	m.Name = truncateText(cleanLine(decodeWords(quotedPair().ReplaceAllString(m.Name, "$1"))), maxNameBytes)
-	return m, nil
+	return m
+}
+
+func isAddress(text string) bool {
+	return len(text) <= maxAddressBytes && utf8.ValidString(text) && addressSyntax().MatchString(text)
+}
+
+// listDamagedFields returns the source of the displayed fields that lose characters in decoding. The
+// whole header would reveal the secret address.
+func (e entity) listDamagedFields() (fields string) {
+	for _, name := range []string{"From", "Subject"} {
+		if isDamaged(e.decodeField(name)) {
+			fields += name + ": " + e.header.Get(name) + "\n"
+		}
+	}
+	return fields
 }
 
 // decodeWords decodes encoded-words (RFC 2047 §6). Unlike package mime, it joins adjacent ones first,

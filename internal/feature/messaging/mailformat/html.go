@@ -28,10 +28,18 @@ func findMetaCharset(source []byte) string {
 	return ""
 }
 
-// htmlWriter keeps the text, the line breaks, the lists, the quotations and the links of a document.
+// document is converted HTML.
+type document struct {
+	rendering
+	images []File // of its data URLs
+	lossy  bool   // it shows something that the text lacks
+}
+
+// htmlWriter keeps the text, the line breaks, the lists, the quotations, the tables, the struck text
+// and the links of a document.
 type htmlWriter struct {
-	out    []byte
-	images []File
+	document
+	out []byte
 
 	// What precedes the next word.
 	breaks            int
@@ -41,22 +49,33 @@ type htmlWriter struct {
 	lists        []int // the next number of each open list; 0: unordered
 	preformatted bool
 	paragraphGap int
+	table        *htmlTable
+	inExponent   bool // before the first character of a superscript
+
+	strikeTag   string // the outermost element that strikes its text
+	strikeDepth int    // open elements of that name
+	strikeOpen  bool   // out has an opening marker
 
 	target     string // of the open link
 	labelStart int    // in out; -1: the link has no text yet
 }
 
-// convertHTML returns the text of a document and the images in its data URLs. It loads nothing.
-func convertHTML(source string) (text string, images []File) {
+// convertHTML loads nothing.
+func convertHTML(source string) document {
 	var w htmlWriter
+	w.lossy = strings.Contains(source, "line-through") // style sheets are not evaluated
 	for source != "" {
-		var t tag
-		text, t, source = cutTag(source)
+		text, t, rest := cutTag(source)
 		w.writeText(text)
+		w.applyStrike(t)
 		w.applyTag(t)
+		w.lossy, source = w.lossy || !t.isEnd && losesMeaning(t), rest
 	}
 	w.closeLink()
-	return string(w.out), w.images
+	w.closeStrike()
+	w.closeTable()
+	w.text = string(w.out)
+	return w.document
 }
 
 func (w *htmlWriter) writeText(text string) {
@@ -72,20 +91,65 @@ func (w *htmlWriter) writeText(text string) {
 				w.separator = " "
 			}
 		default:
-			w.writePrefix()
-			w.out = append(w.out, string(r)...)
+			w.writeRune(r)
 		}
 	}
 }
 
-func (w *htmlWriter) writePrefix() {
-	if w.breaks > 0 || len(w.out) == 0 {
-		w.separator = strings.Repeat("\n", min(w.breaks, 2)) + strings.Repeat("> ", min(w.quotes, maxIndentation)) + w.marker
+func (w *htmlWriter) writeRune(r rune) {
+	if w.breaks > 0 {
+		w.closeStrike()
 	}
-	w.out = append(w.out, w.separator...)
-	if w.breaks, w.separator, w.marker = 0, "", ""; w.labelStart < 0 {
+	w.writePrefix()
+	w.table.markText(len(w.out))
+	if w.strikeDepth > 0 && !w.strikeOpen {
+		w.out, w.strikeOpen, w.structured = append(w.out, "~~"...), true, true
+	}
+	if w.labelStart < 0 {
 		w.labelStart = len(w.out)
 	}
+	if w.inExponent && strings.ContainsRune("0123456789-−", r) {
+		w.out, w.structured = append(w.out, '^'), true
+	}
+	w.out, w.inExponent = append(w.out, string(r)...), false
+}
+
+func (w *htmlWriter) applyStrike(t tag) {
+	switch {
+	case w.strikeDepth == 0:
+		isStyled := (t.name == "span" || t.name == "font" || t.name == "div") && strings.Contains(t.attributes["style"], "line-through")
+		if !t.isEnd && (isStyled || t.name == "s" || t.name == "strike" || t.name == "del") {
+			w.strikeTag, w.strikeDepth = t.name, 1
+		}
+	case t.name != w.strikeTag:
+	case !t.isEnd:
+		w.strikeDepth++
+	default:
+		if w.strikeDepth--; w.strikeDepth == 0 {
+			if w.labelStart >= 0 { // a label cannot contain a marker
+				w.closeLink()
+			}
+			w.closeStrike()
+		}
+	}
+}
+
+func (w *htmlWriter) closeStrike() {
+	if w.strikeOpen {
+		w.out, w.strikeOpen = append(w.out, "~~"...), false
+	}
+}
+
+func (w *htmlWriter) formatQuotes() string {
+	return strings.Repeat("> ", min(w.quotes, maxIndentation))
+}
+
+func (w *htmlWriter) writePrefix() {
+	if w.breaks > 0 || len(w.out) == 0 {
+		w.separator = strings.Repeat("\n", min(w.breaks, 2)) + w.formatQuotes() + w.marker
+	}
+	w.out = append(w.out, w.separator...)
+	w.breaks, w.separator, w.marker = 0, "", ""
 }
 
 func (w *htmlWriter) breakLine(breaks int) {
@@ -99,9 +163,9 @@ func (w *htmlWriter) applyTag(t tag) {
 	switch t.name {
 	case "br":
 		w.breaks++
-	case "div", "tr", "dt", "dd", "center", "section", "article", "header", "footer", "address", "caption":
+	case "div", "dt", "dd", "center", "section", "article", "header", "footer", "address", "caption":
 		w.breakLine(1)
-	case "h1", "h2", "h3", "h4", "h5", "h6", "table", "hr":
+	case "h1", "h2", "h3", "h4", "h5", "h6", "hr":
 		w.breakLine(2)
 	case "p":
 		if strings.HasPrefix(t.attributes["class"], "Mso") { // each line of Outlook is a paragraph
@@ -110,9 +174,12 @@ func (w *htmlWriter) applyTag(t tag) {
 			w.paragraphGap = 2
 		}
 		w.breakLine(w.paragraphGap)
-	case "td", "th":
-		w.separator = " | "
+	case "table", "tr", "td", "th":
+		w.applyTableTag(t)
+	case "sup":
+		w.inExponent = !t.isEnd
 	case "pre":
+		w.abandonTable()
 		w.breakLine(2)
 		w.preformatted = !t.isEnd
 	case "blockquote":

@@ -1,9 +1,10 @@
 // Package mailformat converts an Internet message (RFC 5322, RFC 2045) into the text and the files of
-// a message in a space (docs/incoming-mail.md#what-is-posted). Call [Parse].
+// a message in a space (docs/reference/incoming-mail.md#what-is-posted). Call [Parse].
 //
 // Guarantees:
 //   - The result fits a message. Text and files that do not fit become further files.
 //   - Attachments keep their bytes.
+//   - A part that is omitted or converted with loss is attached.
 //   - No error quotes the input.
 package mailformat
 
@@ -38,6 +39,8 @@ const (
 	maxNameBytes    = 240
 )
 
+const missingOriginalNote = "[The original is not attached, because the space cannot accept files by mail.]"
+
 // ErrMalformed is wrapped by every error of Parse.
 var ErrMalformed = errors.New("the message cannot be read")
 
@@ -52,6 +55,9 @@ type Message struct {
 	Identity string
 	Text     string // Markdown; the subject is its first line
 	Files    []File
+	// TextOnly replaces Text and Files in a space that accepts no files. It is empty unless it has all
+	// words of the message, and the sender has attached nothing.
+	TextOnly string
 }
 
 // File is an attachment.
@@ -59,11 +65,14 @@ type File struct {
 	Name, Type string
 	Content    []byte
 
-	embedded bool // in the HTML body
+	embedded   bool   // in the HTML body
+	isOriginal bool   // the source of converted text
+	text       string // what an original was converted to
 }
 
-// Parse converts a message of at most MaxBytes. The files may share memory with it.
-func Parse(raw []byte) (m Message, err error) {
+// Parse converts a message of at most MaxBytes. The files may share memory with it. The reverse
+// path of the envelope stands in for a From field that has no single address.
+func Parse(raw []byte, reversePath string) (m Message, err error) {
 	if !bytes.Contains(raw, []byte("\n")) {
 		return m, newError("it is empty, or its lines do not end with CRLF")
 	}
@@ -71,9 +80,7 @@ func Parse(raw []byte) (m Message, err error) {
 	if err != nil {
 		return m, err
 	}
-	if m.From, err = root.parseAuthor(); err != nil {
-		return m, err
-	}
+	m.From = root.parseAuthor(reversePath)
 	if id := cmp.Or(root.header.Get("Message-Id"), root.header.Get("Received")); id != "" {
 		m.Identity = id + "\n" + root.header.Get("Date")
 	}
@@ -82,13 +89,18 @@ func Parse(raw []byte) (m Message, err error) {
 	if err != nil {
 		return m, err
 	}
-	m.Text = joinParagraphs(formatSubject(root.decodeField("Subject")), body)
+	m.Text = joinParagraphs(formatSubject(root.decodeField("Subject")), body.text)
 	if len(m.Text) > maxTextBytes {
 		w.files = slices.Insert(w.files, 0, File{Name: "message.txt", Type: "text/plain", Content: []byte(m.Text + "\n")})
 		m.Text = truncateText(m.Text, maxTextBytes) + "…"
 	}
 	if m.Text == "" && len(w.files) == 0 {
 		return m, newError("it has no subject, text or attachment")
+	}
+	if len(w.files) > 0 && !slices.ContainsFunc(w.files, func(f File) bool { return !f.isOriginal }) {
+		if text := joinParagraphs(m.Text, joinParagraphs(w.omittedTexts...), missingOriginalNote); m.Text != "" && len(text) <= maxTextBytes {
+			m.TextOnly = text
+		}
 	}
 	m.Files, err = fitFiles(w.files)
 	return m, err

@@ -45,7 +45,7 @@ var cases = map[string][2]string{
 	"unlabeled Windows-1252":                     {"\n\xe9l\xe9ment", "élément"},
 	"UTF-8 labeled Latin-1":                      {"Content-Type: text/plain; charset=iso-8859-1\n\nGrüße", "Grüße"},
 	"KOI8-R":                                     {"Content-Type: text/plain; charset=koi8-r\n\n\xc4\xc1", "да"},
-	"unsupported charset":                        {"Content-Type: text/plain; charset=big5\n\na\xa4\xa4", "a\ufffd{attachment.txt=a\xa4\xa4}"},
+	"unsupported charset":                        {"Content-Type: text/plain; charset=euc-tw\n\na\xa4\xa4", "a\ufffd\ufffd{attachment.txt=a\xa4\xa4}"},
 	"a character split between words":            {"Subject: Re: =?UTF-8?B?5pc=?=\n =?utf-8?Q?=A5_x?= y\n\n", "**Re: 日 x y**"},
 	"flowed":                                     {"Content-Type: text/plain; format=flowed\n\n>> a \n>> b \nc \n From d\n-- \nAnn", "> > a b \nc From d\n-- \nAnn"},
 	"flowed Japanese":                            {"Content-Type: text/plain; format=flowed; delsp=yes\n\n日 \n本", "日本"},
@@ -59,11 +59,11 @@ var cases = map[string][2]string{
 	"Outlook's HTML":     {htmlHeader + "<head><!--[if mso]><xml>x</xml><![endif]--><STYLE>a>b{}</style></head><p class=MsoNormal>a &amp;\n b<o:p></o:p></p>\n<p class=MsoNormal>1 < 2</p>\n<p class=MsoNormal><o:p>&nbsp;</o:p></p>\n<p class=MsoNormal>d</p>", "a & b\n1 < 2\n\nd"},
 	"Gmail's HTML":       {htmlHeader + "<div>a</div><div><br></div><div>b<br></div><blockquote>c<br>d</blockquote><ol><li>e<ul><li>f</ul><li>g</ol>", "a\n\nb\n> c\n> d\n1. e\n  - f\n2. g"},
 	"links":              {htmlHeader + `See <a title="a>b" href="https://example.org/(a)?b&amp;c&copy=1">this</a>, <a href="javascript:x">that</a>, <a href=https://example.org/>https://example.org</a>`, "See [this](https://example.org/%28a%29?b&c&copy=1), that, https://example.org"},
-	"table and data URL": {htmlHeader + "<table><tr><th>a</th> <th>b</th><tr><td>1<td>2</table><pre>x\n  y</pre><img src='data:image/png;base64,UA=='>", "a | b\n1 | 2\n\nx\n  y{attachment.png=P}"},
+	"table and data URL": {htmlHeader + "<table><tr><th>a</th> <th>b</th><tr><td>1<td>2</table><pre>x\n  y</pre><img src='data:image/png;base64,UA=='>", "| a | b |\n| --- | --- |\n| 1 | 2 |\n\nx\n  y{attachment.png=P}"},
 
 	"inline images come last":  {formatMultipart("mixed", formatMultipart("related", htmlHeader+"a", inlineImage), attachment+"filename=b\n\nB"), "a{b=B}{attachment.png=P}"},
-	"Apple Mail's attachments": {formatMultipart("alternative", "\nplain", formatMultipart("mixed", htmlHeader+"a", attachment+"filename=b\n\nB", htmlHeader+"c")), "plain{b=B}"},
-	"placeholder":              {formatMultipart("alternative", "\nUse HTML", htmlHeader+"The whole announcement"), "The whole announcement"},
+	"Apple Mail's attachments": {formatMultipart("alternative", "\na c", formatMultipart("mixed", htmlHeader+"a", attachment+"filename=b\n\nB", htmlHeader+"c")), "a c{b=B}"},
+	"placeholder":              {formatMultipart("alternative", "\nUse HTML", htmlHeader+"The whole announcement"), "The whole announcement{original.txt=Use HTML}"},
 	"invitation":               {formatMultipart("mixed", formatMultipart("alternative", "\na", "Content-Type: text/calendar\n\nC"), attachment+"filename=invite.ics\n\nC"), "a{invite.ics=C}"},
 	"forwarded":                {formatMultipart("mixed", "\nFYI", "Content-Type: message/rfc822\n\nFrom: bob@example.org\nSubject: s\n"+formatMultipart("related", "\nb", inlineImage)), "FYI\n\n----------\nFrom: bob@example.org\nSubject: s\n\nb{attachment.png=P}"},
 	"PGP/MIME":                 {formatMultipart("signed", "\na", "Content-Type: application/pgp-signature\n\nS"), "a"},
@@ -75,7 +75,7 @@ var cases = map[string][2]string{
 func TestParse(t *testing.T) {
 	for name, c := range cases {
 		for _, newline := range []string{"\n", "\r\n"} {
-			if m, err := Parse([]byte(strings.ReplaceAll(from+c[0], "\n", newline))); err != nil || summarizeMessage(m) != c[1] {
+			if m, err := Parse([]byte(strings.ReplaceAll(from+c[0], "\n", newline)), ""); err != nil || summarizeMessage(m) != c[1] {
 				t.Errorf("%s: got %q, %v; want %q", name, summarizeMessage(m), err, c[1])
 			}
 		}
@@ -90,7 +90,7 @@ func TestOutputOfMailers(t *testing.T) {
 		"mutt-iso-2022-jp": text + file, "mutt-shift_jis": text + file, "python-iso-2022-jp": text + file, "python-utf-8": text + file,
 		"openssl-detached": text + file, "openssl-opaque": text + file, "openssl-streamed": text + file,
 	} {
-		if m, err := Parse(must.Get(os.ReadFile("testdata/" + name + ".eml"))(t)); err != nil || summarizeMessage(m) != want || m.From != (Mailbox{"yamada@example.org", "山田 太郎"}) {
+		if m, err := Parse(must.Get(os.ReadFile("testdata/"+name+".eml"))(t), ""); err != nil || summarizeMessage(m) != want || m.From != (Mailbox{"yamada@example.org", "山田 太郎"}) {
 			t.Errorf("%s: %q from %v, %v", name, summarizeMessage(m), m.From, err)
 		}
 	}
@@ -103,13 +103,15 @@ func TestAuthor(t *testing.T) {
 		`a@example.com (<boss@example.org>)`:   "a@example.com (<boss@example.org>)",
 		`root (Cron Daemon)`:                   "root (Cron Daemon)",
 		`a..b.@example.jp`:                     "a..b.@example.jp",
-		`<a@example.org>, <b@example.org>`:     "",
-		`a@example.org, b@example.org`:         "",
-		`a@example.org, B <b@example.org>`:     "",
-		"a@example.org\nFrom: b@example.org":   "",
-		`<>`:                                   "",
+		`<a@example.org>, <b@example.org>`:     "env@example.org (<a@example.org>, <b@example.org>)",
+		`a@example.org, b@example.org`:         "env@example.org (a@example.org, b@example.org)",
+		`a@example.org, B <b@example.org>`:     "env@example.org (a@example.org, B <b@example.org>)",
+		"a@example.org\nFrom: b@example.org":   "env@example.org (a@example.org)",
+		`Ann a@example.org`:                    "env@example.org (Ann a@example.org)",
+		`Mail Delivery System <>`:              "env@example.org (Mail Delivery System)",
+		``:                                     "env@example.org",
 	} {
-		if m, err := Parse([]byte("From: " + field + "\n\na")); m.From.String() != want || (err == nil) != (want != "") {
+		if m, err := Parse([]byte("From: "+field+"\n\na"), "env@example.org"); m.From.String() != want || err != nil {
 			t.Errorf("%s: %q, %v", field, m.From, err)
 		}
 	}
@@ -118,13 +120,12 @@ func TestAuthor(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	for want, input := range map[string]string{
 		"no subject":     "\n \n",
-		"one From":       "From: secret\n\na",
 		"header exceeds": strings.Repeat("To: a\n", maxHeaderBytes/6+1),
 		"over 500 parts": formatMultipart("mixed", make([]string, maxParts)...),
 		"MiB in all":     strings.Repeat("To: "+strings.Repeat("a", 250<<10)+"\nContent-Type: message/rfc822\n\n", 9),
 		"too deeply":     strings.Repeat("Content-Type: message/rfc822\n\n", maxDepth+1),
 	} {
-		if _, err := Parse([]byte(from + input)); !errors.Is(err, ErrMalformed) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
+		if _, err := Parse([]byte(from+input), ""); !errors.Is(err, ErrMalformed) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: %v", want, err)
 		}
 	}
@@ -136,7 +137,7 @@ func TestOverflowBecomesFiles(t *testing.T) {
 	for i := range 12 {
 		parts = append(parts, fmt.Sprintf("%sfilename*=''%s.txt\n\n%d", attachment, strings.Repeat("%22", 300), i))
 	}
-	m := must.Get(Parse([]byte(from + formatMultipart("mixed", parts...))))(t)
+	m := must.Get(Parse([]byte(from+formatMultipart("mixed", parts...)), ""))(t)
 	checkFits(t, m)
 	last := m.Files[wire.MaxFiles-1].Content
 	archive := must.Get(zip.NewReader(bytes.NewReader(last), int64(len(last))))(t)
@@ -164,7 +165,7 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Add([]byte(from + "Content-Type: application/pkcs7-mime\n\n\x06\x09*\x86H\x86\xf7\x0d\x01\x07\x02\x06\x09*\x86H\x86\xf7\x0d\x01\x07\x01\xa0\x80\x04\x81\x02\na"))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		if m, err := Parse(raw); err == nil {
+		if m, err := Parse(raw, ""); err == nil {
 			checkFits(t, m)
 		} else if !errors.Is(err, ErrMalformed) {
 			t.Error(err)

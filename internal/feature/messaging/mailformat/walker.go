@@ -3,8 +3,10 @@ package mailformat
 import (
 	"bytes"
 	"cmp"
+	"path"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 const (
@@ -17,16 +19,20 @@ const (
 // walker renders a tree of entities, and collects its files.
 type walker struct {
 	files                             []File
+	omittedTexts                      []string // of the alternatives that are attached
 	parts, headers, rendered, decoded int
 }
 
 // renderEntity returns the text of an entity.
-func (w *walker) renderEntity(e entity, defaultType string, depth int) (string, error) {
+func (w *walker) renderEntity(e entity, defaultType string, depth int) (r rendering, _ error) {
 	if w.parts++; w.parts > maxParts || depth > maxDepth || w.decoded > maxDecodedBytes {
-		return "", newError("it has over %d parts, or is nested too deeply", maxParts)
+		return r, newError("it has over %d parts, or is nested too deeply", maxParts)
 	}
 	if w.headers += e.headerBytes; w.headers > maxAllHeaderBytes {
-		return "", newError("its headers exceed %d MiB in all", maxAllHeaderBytes>>20)
+		return r, newError("its headers exceed %d MiB in all", maxAllHeaderBytes>>20)
+	}
+	if fields := e.listDamagedFields(); fields != "" {
+		w.addFile(File{Name: "header.txt", Type: "text/plain", Content: []byte(fields), isOriginal: true})
 	}
 	mediaType, parameters := parseParameters(e.header.Get("Content-Type"))
 	if !mediaTypeSyntax().MatchString(mediaType) {
@@ -43,12 +49,13 @@ func (w *walker) renderEntity(e entity, defaultType string, depth int) (string, 
 	if isCopy {
 		w.decoded += len(content)
 	}
-	name, text, complete := e.readFileName(), "", false
+	name, complete := e.readFileName(), false
 	switch strings.Replace(mediaType, "/x-", "/", 1) {
 	case "message/rfc822", "message/global":
 		if inner, err := readEntity(trimPreamble(content)); err == nil {
-			text, err := w.renderEntity(inner, "text/plain", depth+1)
-			return joinParagraphs(summarizeHeader(inner), text), err
+			r, err = w.renderEntity(inner, "text/plain", depth+1)
+			r.text = joinParagraphs(summarizeHeader(inner), r.text)
+			return r, err
 		}
 	case "application/pkcs7-mime":
 		if inner, err := readEntity(extractSignedContent(content)); err == nil && len(inner.body) > 0 {
@@ -57,7 +64,7 @@ func (w *walker) renderEntity(e entity, defaultType string, depth int) (string, 
 		}
 	case "text/plain", "text/html", "message/delivery-status":
 		if name == "" && disposition != "attachment" {
-			text, complete = w.renderText(content, mediaType, parameters)
+			r, complete = w.renderText(content, mediaType, parameters)
 		}
 	}
 	if !complete {
@@ -66,44 +73,60 @@ func (w *walker) renderEntity(e entity, defaultType string, depth int) (string, 
 			embedded: disposition != "attachment" && e.header.Has("Content-Id"),
 		})
 	}
-	return text, nil
+	return r, nil
 }
 
 // addFile ignores a copy, such as the second one of an invitation.
 func (w *walker) addFile(f File) {
-	if !slices.ContainsFunc(w.files, func(other File) bool { return other.Name == f.Name && bytes.Equal(other.Content, f.Content) }) {
+	if i := slices.IndexFunc(w.files, func(other File) bool { return other.Name == f.Name && bytes.Equal(other.Content, f.Content) }); i < 0 {
 		w.files = append(w.files, f)
+	} else {
+		w.files[i].isOriginal = w.files[i].isOriginal && f.isOriginal
 	}
 }
 
-func (w *walker) renderText(content []byte, mediaType string, parameters map[string]string) (text string, complete bool) {
+func (w *walker) renderText(content []byte, mediaType string, parameters map[string]string) (_ rendering, complete bool) {
 	head, charset := content[:min(len(content), maxRenderedBytes-w.rendered)], readToken(parameters["charset"])
 	if len(head) < len(content) { // only a sample, because the part is attached
 		head = head[:min(len(head), maxTextBytes/4)]
 	}
 	w.rendered += len(head)
 	if mediaType == "text/html" {
-		text, complete = decodeText(head, cmp.Or(charset, findMetaCharset(head)))
-		var images []File
-		text, images = convertHTML(text)
-		if w.parts += len(images); w.parts > maxParts {
-			images, complete = nil, false
-		}
-		for _, image := range images {
-			w.addFile(image)
-		}
-	} else if text, complete = decodeText(head, charset); readToken(parameters["format"]) == "flowed" {
-		text = joinFlowedLines(text, readToken(parameters["delsp"]) == "yes")
+		charset = cmp.Or(charset, findMetaCharset(head))
 	}
-	return cleanText(text), complete && len(head) == len(content)
+	source, complete := decodeText(head, charset)
+	d := document{rendering: rendering{text: source}}
+	if mediaType == "text/html" {
+		d = convertHTML(source)
+	} else if readToken(parameters["format"]) == "flowed" {
+		d.text = joinFlowedLines(source, readToken(parameters["delsp"]) == "yes")
+	}
+	if w.parts += len(d.images); w.parts > maxParts {
+		d.images, complete = nil, false
+	}
+	for _, image := range d.images {
+		w.addFile(image)
+	}
+	if d.text = cleanText(d.text); !complete || len(head) < len(content) {
+		return d.rendering, false
+	}
+	// A file has no charset parameter, and a byte order mark overrides any meta element.
+	if strings.ContainsFunc(source, func(r rune) bool { return r > unicode.MaxASCII }) {
+		source = "\ufeff" + strings.TrimPrefix(source, "\ufeff")
+	}
+	original := File{Name: "original" + path.Ext(chooseFileName(mediaType)), Type: mediaType, Content: []byte(source), isOriginal: true, text: d.text}
+	if d.originals = []File{original}; d.lossy {
+		w.addFile(original)
+	}
+	return d.rendering, true
 }
 
-func (w *walker) renderMultipart(mediaType string, parts [][]byte, depth int) (string, error) {
+func (w *walker) renderMultipart(mediaType string, parts [][]byte, depth int) (rendering, error) {
 	defaultType := "text/plain"
 	if mediaType == "multipart/digest" {
 		defaultType = "message/rfc822"
 	}
-	var texts []string
+	var renderings []rendering
 	for _, raw := range parts {
 		part, err := readEntity(raw)
 		if err != nil {
@@ -113,28 +136,21 @@ func (w *walker) renderMultipart(mediaType string, parts [][]byte, depth int) (s
 		if mediaType == "multipart/signed" && strings.HasSuffix(partType, "-signature") || mediaType == "multipart/appledouble" && partType == "application/applefile" {
 			continue
 		}
-		text, err := w.renderEntity(part, defaultType, depth)
+		r, err := w.renderEntity(part, defaultType, depth)
 		if err != nil {
-			return "", err
+			return r, err
 		}
-		texts = append(texts, text)
+		renderings = append(renderings, r)
 	}
-	if mediaType == "multipart/alternative" {
-		return chooseAlternative(texts), nil // the files of all stay: Apple Mail puts them beside the HTML
+	if mediaType != "multipart/alternative" {
+		return joinRenderings(renderings), nil
 	}
-	return joinParagraphs(texts...), nil
-}
-
-// chooseAlternative prefers the first, which is the author's own plain text, unless it is a placeholder
-// such as "This message needs HTML".
-func chooseAlternative(texts []string) (chosen string) {
-	const maxPlaceholderBytes = 300
-	for _, text := range texts {
-		if len(chosen) < maxPlaceholderBytes && len(text) > 2*len(chosen) {
-			chosen = text
-		}
+	chosen, omitted := chooseAlternative(renderings) // the files of all stay: Apple Mail puts them beside the HTML
+	for _, original := range omitted {
+		w.addFile(original)
+		w.omittedTexts = append(w.omittedTexts, original.text)
 	}
-	return chosen
+	return chosen, nil
 }
 
 // summarizeHeader introduces a forwarded message.

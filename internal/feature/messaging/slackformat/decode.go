@@ -10,6 +10,7 @@ import (
 	"mime/multipart"
 	"net/url"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -25,6 +26,9 @@ func decodeBody(contentType string, body []byte) (payload object, err error) {
 	if body, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), body); err != nil {
 		return nil, fmt.Errorf("%w: send UTF-8", ErrInvalidPayload)
 	}
+	if isPlainText(contentType, bytes.TrimSpace(body)) {
+		return object{"content": linkBreaker.Replace(object{"text": string(body)}.text("text"))}, nil
+	}
 	document, err := prepareJSON(extractDocument(contentType, bytes.TrimSpace(body)))
 	if err != nil {
 		return nil, err
@@ -36,9 +40,23 @@ func decodeBody(contentType string, body []byte) (payload object, err error) {
 		return nil, fmt.Errorf("%w: JSON syntax error near byte %d", ErrInvalidPayload, syntax.Offset)
 	}
 	if _, end := decoder.Token(); err != nil || !errors.Is(end, io.EOF) {
-		return nil, fmt.Errorf("%w: send one JSON object, as the body or in the form field \"payload\"", ErrInvalidPayload)
+		return nil, fmt.Errorf("%w: send text/plain in UTF-8, or one JSON object, as the body or in the form field \"payload\"", ErrInvalidPayload)
 	}
 	return payload, nil
+}
+
+var (
+	documentStart = lazyregexp.New(`^(?:\[\s*)?\{|^(?:\S*&)?payload=`)
+	formStart     = lazyregexp.New(`^[\w.%-]+=`)
+)
+
+// isPlainText rules out malformed JSON and unknown forms, whose senders need an error, and whose fields
+// may hold credentials.
+func isPlainText(contentType string, body []byte) bool {
+	kind, _, _ := mime.ParseMediaType(contentType)
+	isUnlabeled := kind == "" || kind == "application/x-www-form-urlencoded"
+	return (kind == "text/plain" || kind == "text/markdown" || isUnlabeled && !formStart().Match(body)) &&
+		len(body) > 0 && !documentStart().Match(body) && utf8.Valid(body) && bytes.IndexByte(body, 0) < 0
 }
 
 // extractDocument goes by the content, because `curl -d` labels everything as a form and encodes nothing.

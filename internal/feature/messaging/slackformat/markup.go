@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // This file writes the markup of messages (docs/messaging.md#formatting), which has no escape character.
@@ -12,6 +14,8 @@ import (
 const fence = "```"
 
 var (
+	// labelSyntax allows brackets in pairs that are not nested.
+	labelSyntax = lazyregexp.New(`^(?:[^\[\]]|\[[^\[\]]*\])*$`)
 	// linkBreaker keeps text from becoming a link that hides its target.
 	linkBreaker   = strings.NewReplacer("](", "] (")
 	targetEscaper = strings.NewReplacer("(", "%28", ")", "%29", " ", "%20", "<", "%3C", ">", "%3E", "|", "%7C", "`", "%60")
@@ -45,7 +49,7 @@ func formatLink(label, target string) string {
 	switch {
 	case isWeb && (label == "" || label == target):
 		return "<" + target + ">"
-	case strings.ContainsAny(label, "[]"): // which a label cannot contain
+	case !labelSyntax().MatchString(label) || strings.Contains(label, "]("):
 		return label + " ([" + name + "](" + target + "))"
 	}
 	return "[" + cmp.Or(label, name) + "](" + target + ")"

@@ -15,13 +15,17 @@ var (
 	entities = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
 	// inlineToken matches code, a sequence in angle brackets, an address, and emphasis markers.
 	inlineToken = lazyregexp.New("`[^`]+`" + `|<(?:[@#!]|(?i:https?://|mailto:))[^<>]+>|https?://[^\s<>*]+|\*+|~+`)
-	emojiCodes  = lazyregexp.New(`\B(?::[a-z\d_+-]+:)+\B`)
-	quoteStart  = lazyregexp.New(`^(?:>|&gt;) ?`)
+	// emojiCodes also matches a subscript such as a[:x:], which stays text.
+	emojiCodes = lazyregexp.New(`[\w\[]\[[^\[\]]*\]|\B(?::[a-z\d_+-]+:)+\B`)
+	quoteStart = lazyregexp.New(`^(?:>|&gt;) ?`)
 )
 
 // renderPlain renders text in which only emoji codes and entities have a meaning.
 func renderPlain(text string) string {
 	return linkBreaker.Replace(entities.Replace(emojiCodes().ReplaceAllStringFunc(text, func(codes string) string {
+		if codes[0] != ':' {
+			return codes
+		}
 		var out strings.Builder
 		for name := range strings.SplitSeq(strings.Trim(codes, ":"), "::") {
 			out.WriteString(findEmoji(name))

@@ -1,6 +1,7 @@
 // Package slackformat renders the body of an incoming webhook as the text of a message.
 //
-// [Parse] reads the formats of Slack, Alertmanager, Grafana and Apprise (docs/reference/webhook-format.md).
+// [Parse] reads the formats of Slack, Discord, Alertmanager, Grafana and Apprise
+// (docs/reference/webhook-format.md).
 // It ignores unknown fields and block types, and values of the wrong type.
 // The result never mentions an account.
 package slackformat
@@ -24,6 +25,7 @@ const (
 	maxValues = 50_000
 	// maxTextBytes fits into a message even if JSON escapes every character.
 	maxTextBytes     = 30_000
+	maxMessages      = 20
 	maxUsernameBytes = 80
 	truncationMark   = "\n[truncated]"
 )
@@ -36,26 +38,44 @@ var (
 
 // Message is a rendered body.
 type Message struct {
-	Text     string // in the markup of messages
-	Username string // claimed by the sender; may be empty
+	Text      string   // in the markup of messages
+	Continued []string // further messages, if the text does not fit into one
+	Username  string   // claimed by the sender; may be empty
 }
 
-// Parse renders a JSON document, or a form with one in the field "payload".
+// Parse renders plain text, a JSON document, or a form with one in the field "payload".
 func Parse(contentType string, body []byte) (Message, error) {
 	payload, err := decodeBody(contentType, body)
 	if err != nil {
 		return Message{}, err
 	}
-	text := strings.Map(dropControl, cmp.Or(renderMessage(payload), renderNotification(payload)))
+	text := strings.Map(dropControl, cmp.Or(renderMessage(payload), joinParts("\n", renderNotification(payload), renderDiscord(payload))))
 	text = wire.MentionSyntax.ReplaceAllString(text, "< @$1>")
 	if strings.TrimSpace(text) == "" {
 		return Message{}, ErrNoText
 	}
-	if len(text) > maxTextBytes {
-		text = truncateText(text, maxTextBytes-len(truncationMark)) + truncationMark
+	texts, name := splitText(text), joinWords(payload.text("username"))
+	return Message{Text: texts[0], Continued: texts[1:], Username: truncateText(name, maxUsernameBytes)}, nil
+}
+
+// splitText cuts between paragraphs, lines or words, and opens a code block again after a cut.
+func splitText(text string) (texts []string) {
+	for len(text) > maxTextBytes {
+		head := truncateText(text, maxTextBytes-len(truncationMark))
+		if len(texts) == maxMessages-1 {
+			return append(texts, head+truncationMark)
+		}
+		for _, separator := range []string{"\n\n", "\n", " "} {
+			if i := strings.LastIndex(head, separator); i > len(head)/2 {
+				head = head[:i+len(separator)]
+				break
+			}
+		}
+		if texts, text = append(texts, head), text[len(head):]; strings.Count("\n"+head, "\n"+fence)%2 == 1 {
+			text = fence + "\n" + text
+		}
 	}
-	name := joinWords(payload.text("username"))
-	return Message{Text: text, Username: truncateText(name, maxUsernameBytes)}, nil
+	return append(texts, text)
 }
 
 // dropControl removes control characters, and the overrides that display text in reverse.

@@ -22,7 +22,7 @@ var bodies = []struct{ name, body, want string }{
 	{"markup off", `{"text":"~a~ <https://a.example|b>","mrkdwn":false}`, "~a~ <https://a.example|b>"},
 	{
 		"title with brackets", `{"attachments":[{"title":"[FIRING:1] Disk ","title_link":"http://am:9093/#/alerts?q=(a b)"}]}`,
-		"**[FIRING:1] Disk ([am:9093](http://am:9093/#/alerts?q=%28a%20b%29))**",
+		"**[[FIRING:1] Disk](http://am:9093/#/alerts?q=%28a%20b%29)**",
 	},
 	{
 		"fields", "{\"attachments\":[{\"pretext\":\"p\",\"fields\":[{\"title\":\"Count\",\"value\":3},{\"title\":\"Log\",\"value\":\"```x```\"}]}]}",
@@ -48,6 +48,9 @@ var bodies = []struct{ name, body, want string }{
 	{"hexadecimal colors", `{"attachments":[{"text":"a","color":"#D63232"},{"text":"b","color":"daa038"},{"text":"c","color":"#36a64f"},
 		{"text":"d","color":"#439FE0"},{"text":"e","color":"#cccccc"}]}`, "🔴 a\n\n🟡 b\n\n🟢 c\n\nd\n\ne"},
 	{"command output", "{\"text\":\"a\r\n\t\x1b[31mb\x1b[0m\xff\"}", "a\n\tb\ufffd"},
+	{"unpaired bracket", `{"text":"<http://a/b|c]> [:x:]"}`, "c] ([a](http://a/b)) [❌]"},
+	{"plain text", "[db1] C++ at 100% &amp; :x:\r\n[a]\x01(http://b)\r\n", "[db1] C++ at 100% &amp; :x:\n[a] (http://b)"},
+	{"Discord", `{"content":"**Down**","embeds":[{"title":"db1","url":"http://a","description":"d","fields":[{"name":"n","value":"v"}]}]}`, "**Down**\n\n**[db1](http://a)**\nd\n**n:** v"},
 	{"byte order mark", "\ufeff{\"text\":\"障害\"}\r\n", "障害"},
 	{"form", "token=x&payload=" + url.QueryEscape(`{"text":"a & b+c"}`), "a & b+c"},
 	{"unencoded form", `payload={"text":"C++ at 100% & rising"}`, "C++ at 100% & rising"},
@@ -97,7 +100,7 @@ func TestMrkdwn(t *testing.T) {
 		}
 	}
 	for _, text := range []string{
-		"2*3*4 and 5 * 6 * 7", "*/5 * * * *", "rm *.log /tmp/*", "~/a ~/b ~5 s", "`*a* :x: f[0](1)`", ">= 3", "**bold**", ":custom:",
+		"2*3*4 and 5 * 6 * 7", "*/5 * * * *", "rm *.log /tmp/*", "~/a ~/b ~5 s", "`*a* :x: f[0](1)`", ">= 3", "**bold**", ":custom:", "a[:x:] b[1, :100:] [[:x:]]",
 		"<script>alert(1)</script> <!DOCTYPE html> <javascript:alert(1)|x>", "root:x:0 2001:db8:100:a::1 https://a.example/:x:/~a~",
 	} {
 		if got := parseText(t, text).Text; got != text {
@@ -110,9 +113,16 @@ func TestLongTextFitsAMessage(t *testing.T) {
 	for _, unit := range []string{`"`, "あ", "a\u2028", "a\n"} {
 		m := parseText(t, strings.Repeat(unit, 50_000))
 		sealed, err := envelope.Seal(make([]byte, 32), envelope.Context{}, envelope.Message{Text: m.Text + m.Username})
-		if err != nil || len(sealed) > wire.MaxMessageBytes || !strings.HasSuffix(m.Text, truncationMark) || !utf8.ValidString(m.Text+m.Username) {
+		if err != nil || len(sealed) > wire.MaxMessageBytes || m.Text+strings.Join(m.Continued, "") != strings.TrimSuffix(strings.Repeat(unit, 50_000), "\n") || !utf8.ValidString(m.Text+m.Username) {
 			t.Errorf("%q: %d bytes, %v", unit, len(sealed), err)
 		}
+	}
+}
+
+func TestSplitText(t *testing.T) {
+	texts := splitText(formatCodeBlock(strings.Repeat("a line\n", MaxBodyBytes/7)))
+	if last := texts[len(texts)-1]; len(texts) != maxMessages || !strings.HasPrefix(last, fence+"\na line\n") || !strings.HasSuffix(last, truncationMark) {
+		t.Errorf("%d messages, the last is %.20q", len(texts), last)
 	}
 }
 
@@ -131,6 +141,17 @@ func TestRefusals(t *testing.T) {
 				t.Errorf("%.40q: got %v, want %v", body, err, want)
 			}
 		}
+	}
+}
+
+func TestOnlyTextIsPlainText(t *testing.T) {
+	for _, body := range []string{"token=secret&text=a b", `{"text":`, `[{"text":"a"}]`, "\x89PNG", "a\x00b\x00"} {
+		if m, err := Parse("application/x-www-form-urlencoded", []byte(body)); !errors.Is(err, ErrInvalidPayload) {
+			t.Errorf("%q: got %q, %v", body, m.Text, err)
+		}
+	}
+	if m, err := Parse("text/plain; charset=utf-8", []byte("load=5")); m.Text != "load=5" {
+		t.Errorf("got %q, %v", m.Text, err)
 	}
 }
 

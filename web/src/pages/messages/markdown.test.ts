@@ -20,6 +20,8 @@ test.each([
   ['https://x.org/a_b_c*d*を見て', 'p{a=https://x.org/a_b_c*d*{https://x.org/a_b_c*d*}を見て}'],
   ['[a](javascript:alert(1)) [b](data:text/html,x) [c](/account)', 'p{[a](javascript:alert(1)) [b](data:text/html,x) [c](/account)}'],
   ['![a](https://x.org/a.png)', 'p{a=https://x.org/a.png{a}}'],
+  ['[[FIRING:1] Disk](https://x.org)', 'p{a=https://x.org/{[FIRING:1] Disk}}'],
+  ['[a] [b [c](https://x.org)]', 'p{[a] [b a=https://x.org/{c}]}'],
   ['[bank.example](https://x.org)', 'p{a=https://x.org/{bank.example} (x.org)}'],
   ['**重要：**明日、**「A」**を、API**必須**です', 'p{strong{重要：}明日、strong{「A」}を、APIstrong{必須}です}'],
   ['これは*重要*です。~~中止~~になり`a`を', 'p{これはem{重要}です。del{中止}になりcode{a}を}'],

@@ -13,7 +13,7 @@ export const codeSpanSyntax = /(?<![`\\a-zA-Z\d])(?!(?<=\S)`\*?[)\uff09])(?<tick
 const tokenSyntax = new RegExp([
   codeSpanSyntax,
   mentionSyntax,
-  /(?:(?<!\S)!)?\[(?<label>[^[\]]*)\]\((?<target>(?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)(?: "[^"]{0,200}")?\)/,
+  /(?:(?<!\S)!)?\[(?<label>(?:[^[\]]|\[[^[\]]*\](?!\())*)\]\((?<target>(?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)(?: "[^"]{0,200}")?\)/,
   /<(?<enclosed>https?:\/\/[^\s<>]+)>/,
   linkStart,
   /(?<marker>\*+|_+|~+)/,
