@@ -40,7 +40,12 @@ func TestProbeNamesCauses(t *testing.T) {
 	l.expectProbe(1, `nothing listens on UDP port 3000.*\n.*nothing listens on TCP port 3000`, publicIP+":3000"+secret)
 	l.expectProbe(1, `another protocol|expects TLS`, udp+":5349?transport=tcp"+secret)
 	l.expectProbe(1, `another protocol|TLS handshake`, "turns:"+publicIP+":3478"+secret)
+	inside := exec.Command(l.program, strings.Fields("test turn:"+serverIP+" turns:"+serverIP+"?transport=udp --ca "+dir+"/cert"+secret)...)
+	if _, out, _ := lab.RunCommand(t, l.server, inside); !regexp.MustCompile(`^warning .*may not hairpin.*\nFAILED +DTLS .*not for ` + serverIP).MatchString(out) {
+		t.Errorf("on the relay's machine:\n%s", out)
+	}
 	for _, step := range [][2]string{
+		{"--dport 49152:65535 -m length --length 1000:65535", "the path's MTU"},
 		{"--sport 49152:65535", "outbound firewall"},
 		{"--dport 49152:65535", "open the relay's UDP port range"},
 		{"--dport 3478", "a firewall drops UDP port 3478"},
@@ -48,6 +53,7 @@ func TestProbeNamesCauses(t *testing.T) {
 		device := map[string]string{"--sport": " -i inside", "--dport": " -i outside"}[step[0][:7]]
 		l.run(l.router, "iptables", strings.Fields("-w -A FORWARD -j DROP -p udp "+step[0]+device)...)
 		l.expectProbe(1, step[1], udp+secret)
+		l.run(l.router, "iptables", strings.Fields("-w -D FORWARD -j DROP -p udp "+step[0]+device)...)
 	}
 }
 

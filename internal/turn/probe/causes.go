@@ -67,7 +67,7 @@ func explainError(t Target, err error) string {
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
 		return "the server closed the connection: " + port + " serves another protocol than TURN over " + strings.ToUpper(string(t.Transport))
 	case isTimeout(err):
-		return "no response: a firewall drops " + port + ", a NAT does not forward it, or turn.deny_sources has this machine"
+		return "no response: a firewall drops " + port + ", a NAT does not forward or hairpin it, or turn.deny_sources has this machine"
 	}
 	return err.Error()
 }

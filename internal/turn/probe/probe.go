@@ -42,8 +42,8 @@ type Result struct {
 	Detail string
 }
 
-// payloadSize is that of a full video packet. It needs no padding on a stream.
-const payloadSize = 1200
+// The sizes of a full video packet, and of one that fits any MTU. They need no padding on a stream.
+const payloadSize, smallPayloadSize = 1200, 100
 
 // Run tests a target at each address of its host.
 func Run(cfg Config, t Target) []Result {
@@ -58,6 +58,10 @@ func Run(cfg Config, t Target) []Result {
 		p := prober{cfg: &cfg, target: t, server: netip.AddrPortFrom(addr.Unmap(), t.Port), payload: make([]byte, payloadSize)}
 		_, _ = rand.Read(p.payload) // never fails
 		status, detail, err := p.testRelay()
+		if p.lostData && p.relaysSmallPackets() {
+			err = fmt.Errorf("packets of %d bytes pass, but those of %d are lost, as video would be; "+
+				"check the path's MTU, and that firewalls pass fragments", smallPayloadSize, payloadSize)
+		}
 		switch {
 		case err == nil:
 		case t.Implied && t.Transport == DTLS:
@@ -78,7 +82,24 @@ type prober struct {
 	target  Target
 	server  netip.AddrPort
 	payload []byte
+
+	lostData bool // the relay accepted the requests, but the payload did not arrive
 }
+
+// relaysSmallPackets repeats the test with a small payload.
+func (p *prober) relaysSmallPackets() bool {
+	p.payload, p.lostData = p.payload[:smallPayloadSize], false
+	_, _, err := p.testRelay()
+	return err == nil && !p.lostData
+}
+
+// isBehindSameNAT reports whether the client reaches the relay without passing the NAT that has the relayed address.
+func (p *prober) isBehindSameNAT(c *client) bool {
+	server, relayed := p.server.Addr(), c.relayed.Addr()
+	return relayed != server && (server.IsLoopback() || c.mapped.Addr() == server || !isPublic(server) && isPublic(relayed))
+}
+
+var errNoHairpin = errors.New("this machine is behind the relay's NAT, which may not hairpin; repeat the test from another network")
 
 func (p *prober) openAllocation() (*client, error) {
 	c, err := dialRelay(p.cfg, p.target, p.server)
@@ -117,10 +138,13 @@ func (p *prober) testRelay() (Status, string, error) {
 		switch err := p.relayToSocket(c); {
 		case errors.Is(err, errRelayPortClosed) && p.cfg.Peer.Addr() == c.relayed.Addr():
 			return Warning, err.Error() + " (peers on the relay's machine do not need it)", nil
-		case !errors.Is(err, errForbidden):
+		case errors.Is(err, errNoHairpin):
+			obstacle = err.Error()
+		case errors.Is(err, errForbidden):
+			obstacle = fmt.Sprintf("the peer policy refuses this machine (%s)", c.mapped.Addr())
+		default:
 			return Passed, fmt.Sprintf("relayed data both ways through %s", c.relayed), err
 		}
-		obstacle = fmt.Sprintf("the peer policy refuses this machine (%s)", c.mapped.Addr())
 	}
 	if err = p.relayToAllocation(c); errors.Is(err, errForbidden) {
 		return Warning, fmt.Sprintf("allocated %s, but relayed nothing, because %s", c.relayed, obstacle), nil
@@ -147,6 +171,10 @@ func (p *prober) relayToSocket(c *client) error {
 			return from.IsValid()
 		})
 	}
+	if err != nil && p.isBehindSameNAT(c) {
+		return errNoHairpin
+	}
+	p.lostData = err != nil
 	switch {
 	case err != nil && c.relayed.Addr() != p.server.Addr():
 		return fmt.Errorf("nothing arrives at the relayed address %s; if that is not the relay's public address, "+
@@ -160,6 +188,7 @@ func (p *prober) relayToSocket(c *client) error {
 	}
 	peer := client{cfg: p.cfg, conn: socket}
 	if peer.exchange(newSender(c.conn, frame), p.matchPayload) != nil || c.exchange(newSender(socket, p.payload), func(b []byte) bool { return bytes.Equal(b, frame) }) != nil {
+		p.lostData = true
 		return fmt.Errorf("data arrives at %s, but a channel loses it; check the relay's outbound firewall, "+
 			`that its NAT preserves ports, and whether turn.engine = "batch" helps`, c.relayed)
 	}
@@ -178,6 +207,7 @@ func (p *prober) relayToAllocation(first *client) error {
 		_, err = second.bindChannel(first.relayed, nil)
 	}
 	if err == nil && second.exchange(newSender(first.conn, frame), p.matchPayload) != nil {
+		p.lostData = true
 		return fmt.Errorf("data from %s does not reach %s; check the relay's public address", first.relayed, second.relayed)
 	}
 	return err
