@@ -28,7 +28,10 @@ func (e Edition) RenameCommands(message string) string {
 	case Edge:
 		pairs = []string{"`sotto serve", "`sotto-edge serve", "`sotto doctor", "`sotto-edge doctor"}
 	case TURN: // messages quote `sotto serve` where they need the admin listener
-		pairs = []string{"`sotto serve", "`sotto-turn serve --admin", "`sotto turn", "`sotto-turn serve"}
+		pairs = []string{
+			"`sotto serve", "`sotto-turn serve --admin", "`sotto turn", "`sotto-turn serve",
+			"`sotto setup kernel-forwarding on`", "it as a service with `sotto-turn setup`", "core.kernelForwarding", "kernelForwarding",
+		}
 	}
 	return strings.NewReplacer(append(pairs, "`sotto ctl", "`"+e.String()+" ctl", "`sotto config", "`"+e.String()+" config")...).Replace(message)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/system/capability"
 )
 
 func readRestricted(t *testing.T, e Edition, document string, environ ...string) *config.Report {
@@ -122,6 +123,12 @@ func TestRenameCommands(t *testing.T) {
 		if got := e.RenameCommands(message); got != want {
 			t.Errorf("%s: %s", e, got)
 		}
+	}
+}
+
+func TestRelayHasItsOwnForwardingRemedy(t *testing.T) {
+	if got := TURN.RenameCommands(capability.KernelForwardingRemedy); strings.Contains(got, "`sotto ") || strings.Contains(got, "core.") {
+		t.Error(got)
 	}
 }
 

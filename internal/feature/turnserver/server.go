@@ -15,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
@@ -29,6 +30,7 @@ import (
 // Config configures [Open].
 type Config struct {
 	Settings config.Config
+	Edition  edition.Edition
 	Seed     token.Seed
 	Public   *hostaddr.Public
 	// Sockets opens the TCP ports, or inherits them in an upgrade.
@@ -73,6 +75,7 @@ type ClientFilter interface {
 // Server is a process's TURN server. Until [Server.Start] it has no allocations.
 type Server struct {
 	settings  config.Config
+	edition   edition.Edition
 	cfg       config.TURN
 	seed      token.Seed
 	log       *slog.Logger
@@ -90,7 +93,7 @@ type Server struct {
 
 // Open loads the credentials. It opens no port.
 func Open(cfg Config) (*Server, error) {
-	s := &Server{settings: cfg.Settings, cfg: cfg.Settings.TURN, seed: cfg.Seed, log: cfg.Log, metrics: cfg.Metrics, public: cfg.Public, sockets: cfg.Sockets}
+	s := &Server{settings: cfg.Settings, edition: cfg.Edition, cfg: cfg.Settings.TURN, seed: cfg.Seed, log: cfg.Log, metrics: cfg.Metrics, public: cfg.Public, sockets: cfg.Sockets}
 	return s, s.loadCredentials(cfg.Seed)
 }
 
@@ -110,7 +113,7 @@ func (s *Server) Start(at Attachment) error {
 		return err
 	}
 	if s.engine.Degraded != nil {
-		s.log.Warn("TURN kernel offload is unavailable or incomplete", "engine", s.engine.offloader.Engine(), "err", oneline.Format(s.engine.Degraded))
+		s.log.Warn("TURN kernel offload is unavailable or incomplete", "engine", s.engine.offloader.Engine(), "err", s.edition.RenameCommands(oneline.Format(s.engine.Degraded)))
 	}
 	tc := s.newServerConfig()
 	tc.Allocated = at.Allocated
