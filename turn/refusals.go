@@ -24,7 +24,7 @@ const (
 	reasonHandshake     = "handshake failed"
 	reasonPeerDenied    = "peer is in deny_peers or is not unicast"
 	reasonPeerClosed    = "peer is private or local, and is not in allow_peers"
-	reasonPortClosed    = "peer's port is not in allow_peers"
+	reasonPortClosed    = "peer's port is not in allow_peers, or deny_peers overrides it"
 	reasonBandwidth     = "bandwidth limit exceeded"
 )
 

@@ -188,3 +188,25 @@ func (m relayMachine) startCoturn() synapseSettings {
 	m.run("echo '" + strings.Join(options, "\n") + "' > /etc/turnserver.conf; systemctl enable --now coturn")
 	return synapseSettings{[]string{"turn:" + hostName + ":3478?transport=udp", "turn:" + hostName + ":3478?transport=tcp", "turns:" + hostName + ":5349?transport=tcp"}, secret}
 }
+
+// TestRelayMediaPortsAfterImport compares setup's report with what the relay permits, behind a NAT in a denied network.
+func TestRelayMediaPortsAfterImport(t *testing.T) {
+	m := bootRelayMachine(t, true)
+	m.run(`dpkg -i /mnt/test/*.deb; mkdir -p /etc/jitsi/videobridge; touch /etc/jitsi/videobridge/jvb.conf
+		echo the-secret-that-coturn-has > /mnt/test/secret.txt; echo static-auth-secret=short > /etc/turnserver.conf`)
+	m.expectFailure(relaySetup+" --coturn=import", "fewer than 16 characters")
+	const testPeer = "sotto-turn test turn:127.0.0.1 --peer "
+	for _, option := range []string{"", "external-ip=" + relayAddress + "/" + relayPrivateAddress, "allowed-peer-ip=" + relayPrivateAddress} {
+		m.run(`printf '%s\n' static-auth-secret=$(cat /mnt/test/secret.txt) no-tcp denied-peer-ip=198.18.2.0-198.18.2.255 ` + option + " > /etc/turnserver.conf")
+		must.Succeed(t, contains(m.run(relaySetup+" --coturn=import"), "again with --media-ports 10000"))
+		out := m.run(relaySetup + " --media-ports 10000 --set media.public_addresses=" + relayAddress)
+		must.Succeed(t, contains(out, "UDP 10000 of "+relayPrivateAddress+", "+relayAddress))
+		command := "cd /mnt/test; " + regexp.MustCompile(`sotto-turn test .*`).FindString(out) + " --peer "
+		for _, address := range []string{relayAddress, relayPrivateAddress} {
+			run(t, "nsenter", "--target", m.pid, "--mount", "--root", "env", "-i", "sh", "-ec", command+address+":10000")
+			m.expectFailure(testPeer+address+":11211", "refuses the peer")
+		}
+		m.expectFailure(relaySetup+" --media-ports none; "+testPeer+relayAddress+":10000", "refuses the peer")
+		m.run("sotto-turn setup undo")
+	}
+}

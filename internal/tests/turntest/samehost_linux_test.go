@@ -81,7 +81,7 @@ func TestMediaServerOnSameHost(t *testing.T) {
 
 				closed := netip.MustParseAddrPort(host + ":10001")
 				c.Send(closed, "closed")
-				l.waitForLog(`TURN request refused.*port is not in allow_peers" client=198.18.1.2:\d+ over=udp user=ann peer=` + closed.String())
+				l.waitForLog(`TURN request refused.*port is not in allow_peers.*" client=198.18.1.2:\d+ over=udp user=ann peer=` + closed.String())
 				c.Expect(403, stun.MethodChannelBind, Channel(0x4001), Peer(closed))
 				c.Expect(403, stun.MethodCreatePermission, Peer(netip.MustParseAddrPort("127.0.0.1:10000")))
 				l.dial("tcp", host+":3478", "ann").Allocate(TCP).Expect(403, stun.MethodConnect, Peer(public))
@@ -89,6 +89,15 @@ func TestMediaServerOnSameHost(t *testing.T) {
 			})
 		}
 	}
+}
+
+// Setup writes this policy if it narrows the entry for a denied address.
+func TestClientsReachEachOtherAtDeniedAddress(t *testing.T) {
+	l := newTopology(t)
+	l.addNAT()
+	l.startRelay(relayConfig + "allow_overrides_deny = true\ndeny_peers = ['0.0.0.0/0']\nallow_peers = ['" + publicIP + ":49152-65535']\n" +
+		"[media]\npublic_addresses = ['" + publicIP + "']\n")
+	l.expectProbe(0, "relayed data between two allocations", "turn:"+publicIP+" --secret-file "+lab.WriteFile(t, "secret", Secret))
 }
 
 // The same file reaches a media server on the relay's machine in coturn and after the import.

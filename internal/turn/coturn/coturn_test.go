@@ -96,6 +96,7 @@ func TestOptions(t *testing.T) {
 		{"denied-peer-ip=10.0.0.1-10.0.0.6", peers, "[[self:1024-65535] [10.0.0.1/32 10.0.0.2/31 10.0.0.4/31 10.0.0.6/32]]", "Sotto refuses 10.0.0.0/8"},
 		{"allowed-peer-ip=10.0.0.0-10.0.0.255\ndenied-peer-ip=10.0.0.7", peers, "[[10.0.0.0/24 self:1024-65535] []]", ""},
 		{"allow-loopback-peers\ndenied-peer-ip=0.0.0.0-255.255.255.255", peers, "[[::1/128 self:1024-65535] [0.0.0.0/0]]", ""},
+		{"denied-peer-ip=0.0.0.0/1\ndenied-peer-ip=128.0.0.0/2\ndenied-peer-ip=192.0.0.0/8\ndenied-peer-ip=fc00::/7", peers, "[[self:1024-65535] [0.0.0.0/1 128.0.0.0/2 192.0.0.0/8 fc00::/7]]", "reserved peers: differs"},
 		{"allowed-peer-ip=127.0.0.1\nallowed-peer-ip=::1", peers, "[[self:1024-65535] []]", "in:2: allowed-peer-ip: differs: loopback"},
 		{"allowed-peer-ip=0.0.0.0-255.255.255.255", peers, "[[0.0.0.0/0 self:1024-65535] [127.0.0.0/8]]", "allow-loopback-peers"},
 		{"external-ip=198.19.0.9/10.0.0.5\ndenied-peer-ip=10.0.0.0/8", peers, "[[self:1024-65535 10.0.0.5:1024-65535] [10.0.0.0/8]]", "peers on this machine: differs"},

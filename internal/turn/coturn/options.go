@@ -170,15 +170,15 @@ func readUser(s *settings, o option) error {
 	return readText(s, o)
 }
 
-// minSecretLength is the shortest value that turn.secrets accepts.
-const minSecretLength = 16
+// MinSecretLength is the shortest value that turn.secrets accepts.
+const MinSecretLength = 16
 
 func readSecret(s *settings, o option) error {
 	if err := readText(s, o); err != nil {
 		return err
 	}
-	if len(o.text) < minSecretLength {
-		s.note(o.name, NotCarriedOver, "a secret needs %d characters; put a new one in turn.secrets and in the application server", minSecretLength)
+	if len(o.text) < MinSecretLength {
+		s.note(o.name, NotCarriedOver, "a secret needs %d characters; put a new one in turn.secrets and in the application server", MinSecretLength)
 	} else {
 		s.secrets = appendNew(s.secrets, o.text)
 	}

@@ -232,6 +232,8 @@ func (s *settings) writePeers(d *document) {
 	}
 	if len(closed) > 0 {
 		s.note("private peers", Differs, "Sotto refuses %s and reserved networks by default; add the peers that you need to turn.allow_peers", strings.Join(closed, ", "))
+	} else if !covers(s.deny, netip.MustParsePrefix("0.0.0.0/0")) {
+		s.note("reserved peers", Differs, "Sotto refuses all reserved networks (RFC 6890) by default; add the peers that you need to turn.allow_peers")
 	}
 	if !s.flags["no-multicast-peers"] {
 		s.note("multicast peers", Differs, "Sotto never relays to them")

@@ -12,6 +12,22 @@ import (
 // endpoint is a TURN URL without its host (RFC 7065 §3.1).
 type endpoint struct{ scheme, port, transport string }
 
+func (e endpoint) formatURL(host string) string {
+	return fmt.Sprintf("%s:%s:%s?transport=%s", e.scheme, host, e.port, e.transport)
+}
+
+// formatTestCommand returns the command that tests the URLs which applications get.
+func formatTestCommand(host string, endpoints []endpoint, hasSecret bool) string {
+	words := []string{"sotto-turn test", "--user NAME --password-file password.txt"}
+	if hasSecret {
+		words[1] = "--secret-file secret.txt"
+	}
+	for _, e := range endpoints {
+		words = append(words, "'"+e.formatURL(bracketHost(host))+"'")
+	}
+	return strings.Join(words, " ")
+}
+
 // listEndpoints omits DTLS, which browsers do not use.
 func listEndpoints(t config.TURN, hasCertificate bool) (endpoints []endpoint) {
 	_, port, _ := net.SplitHostPort(t.Listen) // it has been validated
@@ -56,7 +72,7 @@ func formatSettings(application, host, secret string, endpoints []endpoint) stri
 func writeSynapse(w io.Writer, host, secret string, endpoints []endpoint) {
 	fmt.Fprintln(w, "# Synapse: put this into homeserver.yaml, and restart Synapse.\nturn_uris:")
 	for _, e := range endpoints {
-		fmt.Fprintf(w, "  - \"%s:%s:%s?transport=%s\"\n", e.scheme, host, e.port, e.transport)
+		fmt.Fprintf(w, "  - %q\n", e.formatURL(host))
 	}
 	fmt.Fprintf(w, "turn_shared_secret: %q\nturn_user_lifetime: 86400000\n", secret)
 }

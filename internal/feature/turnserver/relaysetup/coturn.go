@@ -45,6 +45,9 @@ func (p *plan) offerImport(ctx context.Context) ([]byte, error) {
 	}
 	p.report("coturn", "configured in %s", file)
 	for _, note := range result.Notes {
+		if note.Option == "static-auth-secret" && note.Kind == coturn.NotCarriedOver {
+			p.hasShortSecret = true
+		}
 		if note.Kind != coturn.NotNeeded {
 			p.report("", "%s", edition.TURN.RenameCommands(note.Format(filepath.Base(file))))
 		}

@@ -7,41 +7,48 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/feature/turnserver"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
-const selfPrefix = "self:" // of this machine's ports in turn.allow_peers
-
-// allowMediaServers lets clients reach the media servers on this machine. It looks for them only until the
-// file has turn.allow_peers.
+// allowMediaServers lets clients reach the media servers on this machine.
 func (p *plan) allowMediaServers(context.Context) error {
-	ports := p.MediaPorts
-	if len(ports) == 0 && p.file.Get("turn.allow_peers") == nil {
-		for _, s := range findMediaServers(os.DirFS("/")) {
-			p.report("Media server", "%s", s.description)
-			ports = append(ports, s.ports)
-		}
+	m, err := turnserver.ExamineMachine(p.relay)
+	if err != nil {
+		return err
 	}
-	peers := []any{}
-	var configured []string
-	for _, peer := range p.relay.TURN.AllowPeers {
-		if own, ok := strings.CutPrefix(peer, selfPrefix); ok {
-			configured = append(configured, own)
-		} else {
-			peers = append(peers, peer)
-		}
+	return p.selectPeers(m, findMediaServers(os.DirFS("/")))
+}
+
+// selectPeers applies --media-ports. Without that flag it opens the ports of the servers, or only suggests
+// them if the file has a peer policy.
+func (p *plan) selectPeers(m turnserver.Machine, servers []mediaServer) error {
+	var detected []string
+	for _, s := range servers {
+		p.report("Media server", "%s: UDP %s", s.description, s.ports)
+		detected = append(detected, s.ports)
+	}
+	ports := p.MediaPorts
+	if len(ports) == 0 && p.file.Get("turn.allow_peers") == nil && len(p.relay.TURN.DenyPeers) == 0 {
+		ports = detected
 	}
 	if len(ports) > 0 {
-		configured = slices.DeleteFunc(slices.Clone(ports), func(s string) bool { return s == "none" })
-		for _, own := range configured {
-			peers = append(peers, selfPrefix+own)
+		entries := []any{}
+		for _, entry := range replaceOwnPeers(m, p.relay.TURN, ports) {
+			entries = append(entries, entry)
 		}
-		p.setValue("turn.allow_peers", peers)
+		p.setValue("turn.allow_peers", entries)
+		if err := p.validate(); err != nil {
+			return err
+		}
 	}
-	if len(configured) > 0 {
-		p.report("Peers", "clients can reach UDP %s of this machine; --media-ports changes that", strings.Join(configured, ", "))
-	} else {
-		p.report("Peers", "if a media server runs on this machine, name its UDP ports with --media-ports")
+	p.report("Peers", "%s", describePeers(m, p.relay.TURN))
+	switch {
+	case len(ports) > 0:
+	case len(detected) == 0:
+		p.report("", "--media-ports selects the UDP ports of a media server on this machine, or none")
+	case !slices.Equal(p.relay.TURN.AllowPeers, replaceOwnPeers(m, p.relay.TURN, detected)):
+		p.report("", "to open just the media ports above, run setup again with --media-ports %s", strings.Join(detected, ","))
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
+	"github.com/sotto-edge/sotto/internal/turn/coturn"
 )
 
 const (
@@ -43,6 +44,7 @@ type plan struct {
 	isNew          bool   // the file is neither an earlier nor an imported one
 	wasRunning     bool
 	replacesCoturn bool
+	hasShortSecret bool // coturn has a secret that the import left out
 }
 
 // makePlan examines the machine, and changes nothing.
@@ -60,6 +62,10 @@ func makePlan(ctx context.Context, cfg Config) (_ *plan, err error) {
 		}
 	}
 	if t := p.relay.TURN; p.previous == nil && len(t.Users)+len(t.Secrets) == 0 {
+		if p.hasShortSecret {
+			return nil, fmt.Errorf("coturn's static-auth-secret has fewer than %d characters: repeat the import with "+
+				"--set turn.secrets_file=FILE and a longer secret, and give that to your applications too", coturn.MinSecretLength)
+		}
 		return nil, errors.New("the configuration has no secret and no user: pass --coturn=replace for a new one, " +
 			"or --set turn.secrets_file=FILE with the secret from coturn's database")
 	}

@@ -65,6 +65,9 @@ func Run(ctx context.Context, cfg Config) error {
 	p.report("Relay", "running with %s; %s", systemd.RelayConfigFile, describeEngine(ctx))
 	endpoints := listEndpoints(p.relay.TURN, p.awaitCertificate(ctx))
 	p.report("Firewall", "open %s", describePorts(p.relay))
+	if len(endpoints) > 0 {
+		p.report("Test", "from outside your network, run\n%s", formatTestCommand(p.Host, endpoints, len(p.relay.TURN.Secrets) > 0))
+	}
 	if len(p.relay.TURN.Secrets) == 0 {
 		p.report("Credentials", "only the users in turn.users; Synapse, Nextcloud Talk and Jitsi need turn.secrets")
 		return nil

@@ -1,0 +1,48 @@
+package relaysetup
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/feature/turnserver"
+	"github.com/sotto-edge/sotto/internal/format/tomledit"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/turn/coturn"
+)
+
+func TestPeersAfterImport(t *testing.T) {
+	m := turnserver.Machine{Local: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/8"), netip.MustParsePrefix("10.0.0.2/24")}}
+	m.Relay4, m.Public4 = netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("203.0.113.5")
+	const denyLAN, denyAll = "denied-peer-ip=10.0.0.0/8\n", "denied-peer-ip=0.0.0.0/0\n"
+	const pair, host = "external-ip=203.0.113.5/10.0.0.2", "allowed-peer-ip=10.0.0.2"
+	const narrowed, onlyMedia = "self:10000 10.0.0.2:10000", "UDP 10000 of 10.0.0.2, 203.0.113.5\n"
+	for _, c := range []struct{ options, ports, entries, report string }{
+		{pair, "", "self:1024-65535", "run setup again with --media-ports 10000\n"},
+		{pair, "10000", "self:10000", onlyMedia},
+		{pair, "none", "", "no other service"},
+		{denyLAN, "", "self:1024-65535", "turn.deny_peers closes 10.0.0.2\n"},
+		{denyLAN, "10000", narrowed, onlyMedia},
+		{denyLAN + pair, "10000", narrowed, onlyMedia},
+		{denyLAN + host, "", "10.0.0.2/32 self:1024-65535", "EVERY port of 10.0.0.2,"},
+		{denyLAN + host, "10000", narrowed, onlyMedia},
+		{denyLAN + host + "\nallowed-peer-ip=10.0.0.3", "none", "10.0.0.3/32", "closes 10.0.0.2\n"},
+		{"allowed-peer-ip=10.0.0.0/24", "10000", "10.0.0.0/24 self:10000", "EVERY port of 10.0.0.2,"},
+		{"allow-loopback-peers", "none", "127.0.0.0/8 ::1/128", "EVERY port of 127.0.0.1,"},
+		{"denied-peer-ip=10.0.0.2", "10000", "self:10000 203.0.113.5:10000", "UDP 10000 of 203.0.113.5\n"},
+		{denyAll, "10000", narrowed, onlyMedia},
+		{denyAll + host, "10000", narrowed + " 203.0.113.5:49152-65535", "need 49152-65535 to reach each other"},
+	} {
+		imported := must.Get(coturn.Convert("in", []byte(c.options)))(t)
+		p := plan{file: must.Get(tomledit.Parse([]byte(imported.TOML)))(t)}
+		must.Succeed(t, p.validate())
+		for run := range 2 {
+			var report strings.Builder
+			p.Config = Config{MediaPorts: strings.Fields(c.ports), Stderr: &report}
+			must.Succeed(t, p.selectPeers(m, []mediaServer{{"Jitsi Videobridge", "10000"}}))
+			if got := strings.Join(p.relay.TURN.AllowPeers, " "); got != c.entries || !strings.Contains(report.String(), c.report) {
+				t.Errorf("%q, run %d: entries %q, report:\n%s", c, run, got, &report)
+			}
+		}
+	}
+}
