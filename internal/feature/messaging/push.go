@@ -20,8 +20,9 @@ func openPush(m *Messaging, service *spaces.Config) (*push.Service, error) {
 	if err != nil {
 		return nil, err
 	}
+	contact := cmp.Or(cfg.PushContact, m.cfg.Settings.Server.URL, push.DeriveContact(m.cfg.Certificate.Leaf().DNSNames, m.cfg.URL))
 	s, err := push.New(push.Config{
-		Database: service.Database, Secret: m.cfg.Seed.Derive("web push").Key(), Contact: cmp.Or(cfg.PushContact, m.cfg.Settings.Server.URL),
+		Database: service.Database, Secret: m.cfg.Seed.Derive("web push").Key(), Contact: contact,
 		Guard: guard, CheckLineage: m.cfg.Grants.Check, IsActive: m.hub.IsActive, Log: m.cfg.Log,
 	})
 	if err != nil {
