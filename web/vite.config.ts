@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
+import { buildTarget } from './floor/versions.ts';
 import { provideEmoji } from './vite.emoji.ts';
 import { shareHpke } from './vite.hpke.ts';
 import { resultsReporter } from './vite.reporter.ts';
@@ -8,6 +9,8 @@ import { fixTsMls } from './vite.ts-mls.ts';
 
 /** The license notices that chunks start with, by the chunk's name. */
 const notices: Record<string, string> = {
+  ed25519fallback: 'node_modules/@noble/ed25519/LICENSE',
+  x25519fallback: 'node_modules/@hpke/common/LICENSE',
   suppressor: 'src/lib/noise/rnnoise-license.txt',
   assistantdialog: 'src/pages/messages/assistant/chrono-license.txt',
   catalog: 'src/pages/messages/emoji/emojibase-license.txt',
@@ -27,7 +30,7 @@ export default defineConfig({
   build: {
     outDir: 'dist',
     emptyOutDir: true,
-    target: ['chrome123', 'firefox128', 'safari17.5'],
+    target: buildTarget,
     // A data: URL would need a wider content security policy than we want.
     assetsInlineLimit: 0,
     // The polyfill is an inline script, which the policy forbids.

@@ -20,6 +20,18 @@ function collectDeclarations(dir: string): Map<string, string> {
   return files;
 }
 
+/** Imports statically the fallbacks that the page loads on demand, because the SDK is one file. */
+export function inlineFallbacks(): Plugin {
+  return {
+    name: 'sotto-inline-fallbacks',
+    enforce: 'pre',
+    transform(code) {
+      const [call, path] = /import\(('\.\/\w+fallback')\)/.exec(code) ?? [];
+      return call ? { code: `import * as fallback from ${path};\n${code.replace(call, 'fallback')}`, map: null } : null;
+    },
+  };
+}
+
 /** Adds the declarations and the license to the SDK's build, and fails unless each entry is self-contained. */
 export function completePackage(): Plugin {
   return {

@@ -14,7 +14,7 @@ let browser, alice, bob
 
 const runSql = (statement) => execFileSync('sqlite3', ['-cmd', '.timeout 60000', join(server.data, 'core.db'), statement], { encoding: 'utf8' })
 const visit = ({ page }, path) => page.click(`.shell-nav a[href="${path}"]`)
-const listTabKeys = ({ page }) => page.evaluate(() => Object.keys(sessionStorage))
+const listTabKeys = ({ page }) => page.evaluate(() => Object.keys(sessionStorage).filter((key) => key !== 'sotto.frameTest'))
 
 before(async () => {
   [browser] = await Promise.all([chromium({ devices: 1 }), server.start()]);

@@ -44,7 +44,7 @@ function tapSignaling() {
   }
 }
 
-const withoutTransforms = () => { delete window.RTCRtpScriptTransform }
+const withoutTransforms = () => { delete window.RTCRtpScriptTransform; delete RTCRtpSender.prototype.createEncodedStreams }
 function failSelfTest() {
   const { postMessage } = Worker.prototype
   Worker.prototype.postMessage = function (message, ...rest) {

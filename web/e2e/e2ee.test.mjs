@@ -31,7 +31,7 @@ const shot = (p, name) => selected('e2ee') && p.page.screenshot({ path: join(pic
 const lock = (p, protection) => p.page.waitForSelector(`.lock[data-protection=${protection}]`, { state: 'attached', timeout: 60_000 })
 const chat = (p, lines) => until(`${p.name} reads ${lines}`, async () => !assert.deepEqual((await p.state()).chat, lines))
 const oldBrowser = (name) => cr.person(name, link(server, room, name), {
-  tone: 1175, hue: 120, ...small, prepare: (page) => page.addInitScript(() => { delete window.RTCRtpScriptTransform }),
+  tone: 1175, hue: 120, ...small, prepare: (page) => page.addInitScript(() => { delete window.RTCRtpScriptTransform; delete RTCRtpSender.prototype.createEncodedStreams }),
 })
 
 test('a new meeting is end-to-end encrypted, and a late joiner reads the chat (ME4, ME5)', { timeout }, async () => {

@@ -11,7 +11,7 @@ import { chromium, link, pictures, root, Server, until } from './lab.mjs'
 const server = new Server('[recording]\nenabled = true\nconnector = false\n[streaming]\ndestinations = ["Intranet=rtmp://127.0.0.1:9/live/key"]\n')
 const small = { tone: 523, hue: 200, width: 160, height: 90, fps: 4 }
 const timeout = 180_000
-const withoutEncryption = (page) => page.addInitScript(() => { delete window.RTCRtpScriptTransform })
+const withoutEncryption = (page) => page.addInitScript(() => { delete window.RTCRtpScriptTransform; delete RTCRtpSender.prototype.createEncodedStreams })
 let cr
 
 before(async () => {

@@ -113,9 +113,10 @@ export class Server {
  * A camera that shows a moving picture and a microphone that hums at one frequency, in place of the browser's own; counts offers.
  * With via, "ADDRESS PORT", all media goes there instead of to the server's own addresses.
  */
-export function madeUp({ tone, hue, width, height, fps = 12, via, kiosk = true }) {
+export function madeUp({ tone, hue, width, height, fps = 12, via, kiosk = true, frameTest = false }) {
   try {
     if (kiosk) localStorage.setItem('sotto.kiosk', 'on') // links may join by themselves
+    if (!frameTest) sessionStorage.setItem('sotto.frameTest', 'passed') // its peer connections would be taken for the meeting's
   } catch {
     // A frame that may keep nothing.
   }

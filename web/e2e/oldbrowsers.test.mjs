@@ -1,9 +1,10 @@
-// Encrypted meetings in browsers whose frame metadata does not name the codec: Firefox ESR 140, which has only the payload type, and a
-// Chromium from which both fields are hidden, as Safari 17 and 18 lack them.
+// Encrypted meetings in the oldest supported browsers: old Firefox, and a Chromium from which newer features are hidden.
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { agree } from './consent.mjs'
 import { chromium, firefox, link, sameSecurityCode, Server, until } from './lab.mjs'
+import { Device } from './messaging.mjs'
 import { needsTool, toolPath } from './require.mjs'
 import { tapWith } from './secrets.mjs'
 import { copyViewerLink, watches } from './viewers.mjs'
@@ -37,7 +38,7 @@ function reportUnknownCodec() {
   for (const { prototype } of [RTCEncodedAudioFrame, RTCEncodedVideoFrame]) prototype.getMetadata = () => ({ mimeType: 'video/unknown' })
 }
 
-/** Without a sound card, Firefox 140 starts no AudioContext, so it measures a tone in a recording. */
+/** Without a sound card, old Firefox starts no AudioContext, so it measures a tone in a recording. */
 function listenByRecording() {
   window.lab.loudest = async (stream) => {
     const recorder = new MediaRecorder(stream)
@@ -79,46 +80,54 @@ async function checkMedia(ann, bob) {
   for (const person of [ann, bob]) assert.deepEqual((await person.encryption()).alarmCounts, {})
 }
 
-test('Firefox ESR 140 keeps its media when encryption is turned off', { timeout, skip: needsTool('firefox140') }, async (t) => {
-  const old = await firefox({ executable: toolPath('firefox140') })
-  const { ann, join } = await openMeeting(t)
-  t.after(() => old.close())
-  const bob = await join(old, 'Bob', '', { viewport: null })
-  await sameSecurityCode([ann, bob])
-  await ann.do(() => window.sotto.setEncryption('off'))
-  await agree(ann, bob)
-  for (const [viewer, track] of [[ann, 'Bob camera'], [bob, 'Ann camera']]) {
-    const countFrames = async () => (await viewer.received())[track]?.frames ?? 0
-    const earlier = await countFrames()
-    await until(`${viewer.name} decodes ${track}`, async () => await countFrames() > earlier + 30)
-  }
-})
+const awaitFrameTest = (person) => until('the self-test ends', () => person.do(() => sessionStorage.getItem('sotto.frameTest')))
 
-test('Firefox ESR 140 takes part in an encrypted meeting, shares its screen, and plays a viewer link', { timeout, skip: needsTool('firefox140') }, async (t) => {
-  const old = await firefox({ executable: toolPath('firefox140'), prefs: { 'media.navigator.audio.fake_frequency': 784 } })
-  const { ann, join } = await openMeeting(t, '&codec=vp9')
-  t.after(() => old.close())
-  const bob = await join(old, 'Bob', '', { viewport: null }) // Puppeteer cannot resize this version
-  assert.match(await bob.do(() => navigator.userAgent), /Firefox\/140\./)
-  await sameSecurityCode([ann, bob])
-  // Only the commit that removes a member has a path.
-  const cy = await join(cr, 'Cy', '&camera=off&microphone=off')
-  await sameSecurityCode([ann, bob, cy])
-  await cy.do(() => window.sotto.leave())
-  await sameSecurityCode([ann, bob])
-  await cy.close()
-  await bob.do(listenByRecording)
-  await bob.do(useNativeMicrophone)
-  await checkMedia(ann, bob)
-  await bob.do(() => window.sotto.screen(true))
-  await awaitDecoding(ann, 'Bob screen', 'vp8')
-  await bob.close()
+// Version 128 lacks Curve25519. Version 140 has it, but cannot export all of its keys.
+for (const version of [128, 140]) {
+  test(`Firefox ESR ${version} passes the self-test, and keeps its media when encryption is turned off`, { timeout, skip: needsTool(`firefox${version}`) }, async (t) => {
+    const old = await firefox({ executable: toolPath(`firefox${version}`) })
+    const { ann } = await openMeeting(t)
+    t.after(() => old.close())
+    const preview = `${server.url}/m/${await ann.do(() => window.sotto.state.room)}?name=Bob&lang=en`
+    const bob = await old.person('Bob', preview, { tone: 784, hue: 30, ...small, viewport: null, frameTest: true })
+    assert.equal(await awaitFrameTest(bob), 'passed')
+    await bob.do(() => window.sotto.join())
+    await sameSecurityCode([ann, bob])
+    await ann.do(() => window.sotto.setEncryption('off'))
+    await agree(ann, bob)
+    for (const [viewer, track] of [[ann, 'Bob camera'], [bob, 'Ann camera']]) {
+      const countFrames = async () => (await viewer.received())[track]?.frames ?? 0
+      const earlier = await countFrames()
+      await until(`${viewer.name} decodes ${track}`, async () => await countFrames() > earlier + 30)
+    }
+  })
 
-  // A viewer makes the offer, so its payload types are not those of the node.
-  const viewer = await old.person('Viewer', await copyViewerLink(ann), { viewport: null })
-  await viewer.do(listenByRecording)
-  await watches(viewer, [ann])
-})
+  test(`Firefox ESR ${version} takes part in an encrypted meeting, shares its screen, and plays a viewer link`, { timeout, skip: needsTool(`firefox${version}`) }, async (t) => {
+    const old = await firefox({ executable: toolPath(`firefox${version}`), prefs: { 'media.navigator.audio.fake_frequency': 784 } })
+    const { ann, join } = await openMeeting(t, '&codec=vp9')
+    t.after(() => old.close())
+    const bob = await join(old, 'Bob', '', { viewport: null }) // Puppeteer cannot resize this version
+    assert.ok((await bob.do(() => navigator.userAgent)).includes(`Firefox/${version}.`))
+    await sameSecurityCode([ann, bob])
+    // Only the commit that removes a member has a path.
+    const cy = await join(cr, 'Cy', '&camera=off&microphone=off')
+    await sameSecurityCode([ann, bob, cy])
+    await cy.do(() => window.sotto.leave())
+    await sameSecurityCode([ann, bob])
+    await cy.close()
+    await bob.do(listenByRecording)
+    await bob.do(useNativeMicrophone)
+    await checkMedia(ann, bob)
+    await bob.do(() => window.sotto.screen(true))
+    await awaitDecoding(ann, 'Bob screen', 'vp8')
+    await bob.close()
+
+    // A viewer makes the offer, so its payload types are not those of the node.
+    const viewer = await old.person('Viewer', await copyViewerLink(ann), { viewport: null })
+    await viewer.do(listenByRecording)
+    await watches(viewer, [ann])
+  })
+}
 
 test('a browser that names neither codec nor payload type sends and receives every codec', { timeout }, async (t) => {
   const { ann, join } = await openMeeting(t)
@@ -147,4 +156,49 @@ test('a browser whose frames are all dropped says so, and nobody blames the netw
   ])
   await until('Ann sees that Bob sends nothing', () => ann.do(() => window.sotto.roster.find((p) => p.name === 'Bob').tracks.every((track) => track.muted)))
   for (const { page } of [ann, bob]) assert.equal(await page.getByText('slow connection').count(), 0)
+})
+
+test('the preview warns if real frames do not pass the encryption', { timeout }, async () => {
+  for (const [prepare, result, text] of [[undefined, 'passed', 'Encrypted on your device'], [tapWith(reportUnknownCodec), 'failed', 'cannot send or play']]) {
+    const ann = await cr.person('Ann', `${server.url}/?lang=en&name=Ann`, { tone: 523, hue: 200, ...small, frameTest: true, prepare })
+    await ann.page.click('[data-action=new]')
+    assert.equal(await awaitFrameTest(ann), result)
+    await ann.meets('.room-encryption', text)
+    await ann.close()
+  }
+})
+
+/**
+ * In the page: removes the globals and members among `features`, and Curve25519.
+ * @param {string[]} features
+ */
+function removeFeatures(features) {
+  for (const [owner, member, detail] of features.map((feature) => feature.replace(/_static$/, '').split('.'))) {
+    if (!member) delete window[owner]
+    else if (!detail) for (const holder of [owner === 'Window' ? window : window[owner], window[owner]?.prototype]) delete holder?.[member]
+  }
+  for (const method of ['generateKey', 'importKey']) {
+    const native = crypto.subtle[method].bind(crypto.subtle)
+    crypto.subtle[method] = (...args) => (args.some((arg) => /^(Ed|X)25519$/.test(arg.name ?? arg)) ? Promise.reject(new DOMException('', 'NotSupportedError')) : native(...args))
+  }
+}
+
+test('a browser with none of the features that have a fallback exchanges messages and meets with encryption', { timeout }, async (t) => {
+  const errors = []
+  const features = JSON.parse(readFileSync(new URL('../floor/fallbacks.json', import.meta.url), 'utf8')).flatMap((fallback) => fallback.features)
+  const prepare = (page) => page.on('pageerror', (error) => errors.push(error.message)).addInitScript(removeFeatures, features)
+  const { ann, join } = await openMeeting(t)
+  const bob = await join(cr, 'Bob', '', { prepare })
+  await sameSecurityCode([ann, bob])
+  await checkMedia(ann, bob)
+  await Promise.all([ann.close(), bob.close()])
+
+  const alice = await Device.open(cr, server, 'Alice Moreau', '/', { prepare })
+  await alice.claim(server)
+  await alice.page.click('a[href="/messages"]')
+  await alice.createGroup('Notes', [])
+  await alice.attach({ name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('Monday') })
+  await alice.sendFiles(1, 'The plan')
+  assert.equal(String((await alice.download('plan.txt')).content), 'Monday')
+  assert.deepEqual(errors, [])
 })

@@ -31,6 +31,7 @@ export const suites = {
     'fileviewer.test.mjs',
     'formatting.test.mjs',
     'install.test.mjs',
+    'interruptions.test.mjs',
     'invitees.test.mjs',
     'longhistory.test.mjs',
     'managed.test.mjs',

@@ -70,7 +70,7 @@ test('a guest without encryption, WHIP, a viewer, a caller, a recording and a st
   }
   const hears = (tone) => until(`Ben hears ${tone} Hz`, async () => Object.values(await ben.tones()).some((hz) => Math.abs(hz - tone) <= 12))
 
-  const prepare = (page) => page.addInitScript(() => { delete window.RTCRtpScriptTransform })
+  const prepare = (page) => page.addInitScript(() => { delete window.RTCRtpScriptTransform; delete RTCRtpSender.prototype.createEncodedStreams })
   const guest = await browser.person('Old', `${server.url}/m/${room}?name=Old&lang=en&camera=off`, { tone: 900, hue: 0, ...small, prepare })
   await guest.page.click('[data-action=join]')
   await ann.page.locator('.strip.knocks', { hasText: 'cannot use end-to-end encryption' }).waitFor()

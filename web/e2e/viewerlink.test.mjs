@@ -248,7 +248,7 @@ test('the page says why it cannot play, and Zero-Trust has no link', inSuite, as
   const { ann } = await hostMeeting(t)
   const url = await copyViewerLink(ann)
   await showsText(await open(t, cr, 'Cut', url.slice(0, -5)), 'This viewer link is incomplete.')
-  const prepare = (page) => page.addInitScript(() => { delete window.RTCRtpScriptTransform })
+  const prepare = (page) => page.addInitScript(() => { delete window.RTCRtpScriptTransform; delete RTCRtpSender.prototype.createEncodedStreams })
   await showsText(await open(t, cr, 'Old', url, { prepare }), 'This browser cannot decrypt the broadcast.')
   await assert.rejects(ann.do(() => window.sotto.ask('encryption', { policy: 'required', zeroTrust: true })), /viewer link/)
 

@@ -21,6 +21,7 @@ import type { Entry } from './lib/meeting/entry';
 import { testHandle } from './pages/meeting/handle';
 import type { TestHandle, WatchHandle } from './pages/meeting/handle';
 import { pickLanguage, setLanguage } from './ui/i18n';
+import { listenForGestures, listenForReturn } from './lib/pageevents';
 import { parseRoute } from './lib/route';
 import { preference } from './lib/settings';
 import { forceReload } from './lib/unload';
@@ -61,10 +62,10 @@ function startMeeting(entry?: Entry): App {
   if (!framed) announceMeetingToTabs(app);
   addEventListener('popstate', (event) => void app.navigation.traverse(event));
   addEventListener('online', () => app.networkChanged());
+  listenForReturn(() => app.room.checkConnection());
   addEventListener('pagehide', () => app.room.leave());
   // Browsers block audio until a user gesture.
-  addEventListener('pointerdown', () => app.state.soundBlocked && app.soundOn(), { capture: true });
-  addEventListener('keydown', () => app.state.soundBlocked && app.soundOn(), { capture: true });
+  listenForGestures(() => app.state.soundBlocked && app.soundOn());
   navigator.mediaDevices?.addEventListener('devicechange', () => void app.devicesChanged());
   void app.open(); // selects the screen, so that only its code is loaded
   void textLoaded.then(() => {

@@ -5,6 +5,7 @@ import type { Bytes } from '../../src/lib/account/bytes';
 import { Failure } from '../../src/lib/api';
 import type { Epoch } from '../../src/lib/e2ee/membership';
 import type { Alarm } from '../../src/lib/e2ee/status';
+import { verifyEd25519 } from '../../src/lib/ed25519';
 
 export const dataLabel = 'sotto data 1';
 export const maxTopicBytes = 128;
@@ -34,8 +35,8 @@ function encodeSigned({ mls }: Epoch, { label, sender }: ChannelId, content: Byt
 async function decryptContent(epoch: DataEpoch, channel: ChannelId, sealed: Reader): Promise<Content & { sequence: number }> {
   const plaintext = new Uint8Array(await crypto.subtle.decrypt({ name: 'AES-GCM', iv: sealed.take(nonceBytes) }, epoch.key, sealed.take(sealed.left)));
   const [signature, content] = [plaintext.subarray(0, signatureBytes), plaintext.subarray(signatureBytes)];
-  const key = await crypto.subtle.importKey('raw', new Uint8Array(findLeaf(epoch, channel.sender)?.signatureKey ?? []), 'Ed25519', false, ['verify']);
-  if (!await crypto.subtle.verify('Ed25519', key, signature, encodeSigned(epoch, channel, content))) throw new Error('invalid signature');
+  const key = new Uint8Array(findLeaf(epoch, channel.sender)?.signatureKey ?? []);
+  if (!await verifyEd25519(key, encodeSigned(epoch, channel, content), signature)) throw new Error('invalid signature');
   const reader = new Reader(content);
   const [sequence, topic, to] = [reader.integer(6), reader.bytes16(), reader.bytes16()];
   if (topic.length > maxTopicBytes || reader.left > maxPayloadBytes) throw new Error('too large');

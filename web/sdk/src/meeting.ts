@@ -17,6 +17,7 @@ import { scalabilityOf } from '../../src/lib/meeting/scalability';
 import type { Fields, RequestType } from '../../src/lib/meeting/signaling';
 import { initialState, reduce, seats, tiles } from '../../src/lib/meeting/state';
 import type { Action, Link, Lobby, Media, Over, Own, OwnSource, State, Tile } from '../../src/lib/meeting/state';
+import { listenForReturn } from '../../src/lib/pageevents';
 import { createStore } from '../../src/lib/store';
 import type { Store } from '../../src/lib/store';
 import { Picture as Shown, nameVideo } from '../../src/lib/meeting/picture';
@@ -217,6 +218,7 @@ export class Meeting {
     this.sizes = new TileSizes((sizes) => this.stay.showing(sizes));
     this.life = new AbortController();
     const { signal } = this.life;
+    listenForReturn(() => this.stay.checkConnection(), signal);
     addEventListener('online', () => this.stay.networkChanged(), { signal });
     addEventListener('pagehide', () => this.leave(), { signal });
     navigator.mediaDevices?.addEventListener('devicechange', () => void this.sinks.updateSpeaker(), { signal });

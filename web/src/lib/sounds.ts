@@ -1,5 +1,7 @@
 // Synthesized alert sounds. Of the tabs that may play audio, only one plays a sound at a time.
 
+import { browser } from './meeting/media';
+import { listenForGestures } from './pageevents';
 import { preference, remember } from './settings';
 
 type Note = readonly [hz: number, startSeconds: number, seconds: number];
@@ -24,6 +26,23 @@ const retryMs = 1000;
 
 const playing = new Set<Sound>();
 
+/** Safari lets a context start only during a gesture, and resume at any time after that. */
+let unlocked: AudioContext | undefined;
+let hasStarted = false;
+
+function suspendIfIdle(): void {
+  if (playing.size === 0) unlocked?.suspend().catch(() => undefined);
+}
+
+listenForGestures(() => {
+  if (browser() !== 'safari' || !areSoundsOn() || hasStarted) return;
+  unlocked ??= new AudioContext();
+  unlocked.resume().then(() => {
+    hasStarted = true;
+    suspendIfIdle();
+  }, () => undefined);
+});
+
 export const areSoundsOn = (): boolean => preference('sounds') !== 'off';
 export const setSoundsOn = (on: boolean): void => remember('sounds', on ? '' : 'off');
 
@@ -33,20 +52,22 @@ export async function playSound(sound: Sound, signal?: AbortSignal): Promise<boo
   playing.add(sound);
   let context: (AudioContext & { setSinkId?(id: string): Promise<void> }) | undefined;
   try {
-    const output = context = new AudioContext();
+    const output = context = unlocked ?? new AudioContext();
     if (preference('speaker')) await context.setSinkId?.(preference('speaker')).catch(() => undefined);
     await Promise.race([output.resume(), sleep(startTimeoutMs, signal)]);
     return output.state === 'running' && await navigator.locks.request(`sotto.sound.${sound}`, { ifAvailable: true }, async (lock) => {
       if (!lock || signal?.aborted) return false;
-      scheduleNotes(output, scores[sound]);
+      const notes = scheduleNotes(output, scores[sound]);
       await sleep(scores[sound].seconds * 1000, signal);
+      for (const note of notes) note.disconnect();
       return true;
     });
   } catch {
     return false; // there is no audio output
   } finally {
     playing.delete(sound);
-    context?.close().catch(() => undefined);
+    suspendIfIdle();
+    if (context !== unlocked) context?.close().catch(() => undefined);
   }
 }
 
@@ -55,8 +76,8 @@ export async function repeatSound(sound: Sound, signal: AbortSignal): Promise<vo
   while (!signal.aborted) if (!await playSound(sound, signal)) await sleep(retryMs, signal);
 }
 
-function scheduleNotes(context: AudioContext, score: Score): void {
-  for (const [frequency, offset, seconds] of score.notes) {
+function scheduleNotes(context: AudioContext, score: Score): AudioNode[] {
+  return score.notes.map(([frequency, offset, seconds]) => {
     const start = context.currentTime + 0.02 + offset;
     const oscillator = new OscillatorNode(context, { frequency });
     const envelope = new GainNode(context, { gain: 0 });
@@ -64,7 +85,8 @@ function scheduleNotes(context: AudioContext, score: Score): void {
     oscillator.connect(envelope).connect(context.destination);
     oscillator.start(start);
     oscillator.stop(start + seconds);
-  }
+    return envelope;
+  });
 }
 
 function sleep(ms: number, signal?: AbortSignal): Promise<void> {

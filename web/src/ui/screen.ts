@@ -22,7 +22,7 @@ function focusScreen(): void {
   const { activeElement, body } = document;
   if (activeElement !== body && !activeElement?.closest('[data-navigation]')) return;
   if (parent !== window && !document.hasFocus()) return;
-  const target = [...document.querySelectorAll<HTMLElement>('h1, h2, [role="main"]')].find((element) => element.checkVisibility());
+  const target = [...document.querySelectorAll<HTMLElement>('h1, h2, [role="main"]')].find((element) => element.getClientRects().length > 0);
   if (!target) return;
   target.tabIndex = -1;
   target.focus({ preventScroll: true });

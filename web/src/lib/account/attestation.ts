@@ -1,6 +1,7 @@
 // The proof that an MLS leaf belongs to an account: the identity service attests the device key,
 // and the device key signs the leaf (docs/reference/e2ee-protocol.md#verified-identity).
 
+import { verifyEd25519 } from '../ed25519';
 import { base64url, bytes16, concat, fromBase64, integer, sha256, utf8 } from './bytes';
 import type { Bytes } from './bytes';
 import { sign } from './device';
@@ -47,7 +48,8 @@ export async function verifyLeaf(proof: unknown, leaf: LeafBinding, issuerKeys: 
     const claims = await verifyAttestation(attestation, issuerKeys);
     const jwk = canonicalJwk(key);
     if (!claims || claims.jkt !== base64url(await sha256(utf8(JSON.stringify(jwk))))) return null;
-    const algorithm = jwk.kty === 'EC' ? { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } : { name: 'Ed25519' };
+    if (jwk.kty !== 'EC') return await verifyEd25519(fromBase64(jwk.x), signedMessage(leaf), fromBase64(signature)) ? claims : null;
+    const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
     const deviceKey = await subtle.importKey('jwk', jwk, algorithm, false, ['verify']);
     return await subtle.verify(algorithm, deviceKey, fromBase64(signature), signedMessage(leaf)) ? claims : null;
   } catch {
@@ -59,8 +61,7 @@ async function verifyAttestation(attestation: string, issuerKeys: readonly Bytes
   const [kind, payload = '', signature = '', ...rest] = attestation.split('.');
   if (kind !== 'sa1' || rest.length > 0) return null;
   for (const raw of issuerKeys) {
-    const key = await subtle.importKey('raw', raw, 'Ed25519', false, ['verify']);
-    if (await subtle.verify('Ed25519', key, fromBase64(signature), utf8(`${kind}.${payload}`))) {
+    if (await verifyEd25519(raw, utf8(`${kind}.${payload}`), fromBase64(signature))) {
       return JSON.parse(new TextDecoder().decode(fromBase64(payload))) as Claims;
     }
   }

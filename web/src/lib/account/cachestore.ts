@@ -75,7 +75,16 @@ export class CacheStore {
     });
   }
 
-  private async transact<T>(mode: IDBTransactionMode, operate: (store: IDBObjectStore) => IDBRequest<T>): Promise<T> {
+  /** Tries again on a new connection, because WebKit may close one without an event. */
+  private transact<T>(mode: IDBTransactionMode, operate: (store: IDBObjectStore) => IDBRequest<T>): Promise<T> {
+    return this.attemptTransaction(mode, operate).catch(() => {
+      this.database?.close();
+      this.database = null;
+      return this.attemptTransaction(mode, operate);
+    });
+  }
+
+  private async attemptTransaction<T>(mode: IDBTransactionMode, operate: (store: IDBObjectStore) => IDBRequest<T>): Promise<T> {
     this.database ??= await this.openDatabase();
     const transaction = this.database.transaction(storeName, mode);
     const request = operate(transaction.objectStore(storeName));

@@ -1,5 +1,6 @@
 // Public keys and signatures of X.509 certificates, verified with WebCrypto.
 
+import { verifyEd25519 } from '../ed25519';
 import { malformed } from './bytes';
 import type { Bytes } from './bytes';
 import { content, elements, inside, oid, tag, unsigned } from './der';
@@ -88,10 +89,10 @@ function toFixedLength(signature: Bytes, length: number): Bytes {
 
 /** Reports whether a key has signed a message. Rejects if the key or the signature is malformed. */
 export async function verifySignature({ spki, kind }: PublicKey, scheme: Scheme, message: Bytes, signature: Bytes): Promise<boolean> {
-  const importKey = (algorithm: string | EcKeyImportParams | RsaHashedImportParams): Promise<CryptoKey> => subtle.importKey('spki', spki, algorithm, false, ['verify']);
+  const importKey = (algorithm: EcKeyImportParams | RsaHashedImportParams): Promise<CryptoKey> => subtle.importKey('spki', spki, algorithm, false, ['verify']);
   switch (scheme.name) {
-    case 'Ed25519':
-      return kind === 'Ed25519' && subtle.verify(kind, await importKey(kind), signature, message);
+    case 'Ed25519': // the key follows a fixed header (RFC 8410 §4)
+      return kind === 'Ed25519' && spki.length === 44 && verifyEd25519(spki.slice(12), message, signature);
     case 'ECDSA':
       return kind !== 'Ed25519' && kind !== 'RSA'
         && subtle.verify(scheme, await importKey({ name: 'ECDSA', namedCurve: kind }), toFixedLength(signature, scalarBytes[kind]), message);

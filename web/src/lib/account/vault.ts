@@ -1,5 +1,6 @@
 // The local store of an account. It is in IndexedDB, the only storage that holds non-extractable keys.
 
+import { Failure } from '../api';
 import { encryptVault } from './encryptedvault';
 import type { FindLockKey, RecordStore } from './encryptedvault';
 import type { Contents, Vault } from './vaultrecords';
@@ -11,12 +12,16 @@ const store = 'account';
 /** The vault of this origin. Without IndexedDB, as in some private windows, it lasts as long as the page. */
 export async function openVault(database = 'sotto', findLockKey?: FindLockKey): Promise<Vault> {
   try {
-    const request = indexedDB.open(database, 1); // an open tab of an earlier release would block a higher version
-    request.onupgradeneeded = () => request.result.createObjectStore(store);
-    return withMemoryFallback(encryptVault(openRecords(await settled(request)), findLockKey));
+    return withMemoryFallback(encryptVault(openRecords(await openDatabase(database)), findLockKey));
   } catch {
     return memory();
   }
+}
+
+function openDatabase(name: string): Promise<IDBDatabase> {
+  const request = indexedDB.open(name, 1); // an open tab of an earlier release would block a higher version
+  request.onupgradeneeded = () => request.result.createObjectStore(store);
+  return settled(request);
 }
 
 function settled<T>(request: IDBRequest<T>): Promise<T> {
@@ -26,15 +31,24 @@ function settled<T>(request: IDBRequest<T>): Promise<T> {
   });
 }
 
-function openRecords(db: IDBDatabase): RecordStore {
-  const transact = (change: (s: IDBObjectStore) => void) => new Promise<void>((resolve, reject) => {
+function openRecords(first: IDBDatabase): RecordStore {
+  let connection = Promise.resolve(first);
+  // WebKit closes the connections of a page in the background, not always with an event. Every operation is safe to repeat.
+  const useDatabase = <T>(operate: (db: IDBDatabase) => Promise<T>): Promise<T> => {
+    const used = connection;
+    return used.then(operate).catch(() => {
+      if (connection === used) connection = used.then((db) => db.close(), () => undefined).then(() => openDatabase(first.name));
+      return connection.then(operate);
+    }).catch((e: unknown) => { throw new Failure('browser_storage', String(e)); });
+  };
+  const transact = (change: (s: IDBObjectStore) => void) => useDatabase((db) => new Promise<void>((resolve, reject) => {
     const transaction = db.transaction(store, 'readwrite', { durability: 'strict' });
     change(transaction.objectStore(store));
     transaction.oncomplete = () => resolve();
     transaction.onabort = () => reject(transaction.error);
-  });
+  }));
   return {
-    get: (name) => settled(db.transaction(store).objectStore(store).get(name)),
+    get: (name) => useDatabase((db) => settled(db.transaction(store).objectStore(store).get(name))),
     write: (name, value, remove) => transact((s) => {
       if (value !== undefined) s.put(value, name);
       for (const other of remove) s.delete(other);

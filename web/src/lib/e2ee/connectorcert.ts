@@ -8,6 +8,7 @@ import { aes256gcm, setupSender } from '../account/hpke';
 import { p256 } from '../account/kem';
 import type { KmsTrust } from '../account/kmstrust';
 import { Failure } from '../api';
+import { verifyEd25519 } from '../ed25519';
 
 const maxCertificateBytes = 2400;
 const maxChain = 5;
@@ -80,8 +81,7 @@ export async function checkProof(text: string, subject: ProofSubject): Promise<P
     if (base64url(bytes) !== text || certificate.type !== subject.kind || !certifiedKinds.includes(subject.kind) || encryptionKey.length !== 65) return null;
     await crypto.subtle.importKey('raw', encryptionKey, { name: 'ECDH', namedCurve: 'P-256' }, false, []);
     const message = encodeMessage('sotto connector 1 leaf', utf8(subject.room), utf8(subject.participant), subject.signatureKey, encryptionKey);
-    const key = await crypto.subtle.importKey('raw', certificate.key, 'Ed25519', false, ['verify']);
-    return await crypto.subtle.verify('Ed25519', key, signature, message) ? { subject, encryptionKey, certificate } : null;
+    return await verifyEd25519(certificate.key, message, signature) ? { subject, encryptionKey, certificate } : null;
   } catch {
     return null;
   }

@@ -1,9 +1,10 @@
-// MLS cipher suite 1 for ts-mls, on WebCrypto alone. The library's own providers would pull every
-// other suite into the bundle.
+// MLS cipher suite 1 for ts-mls, on WebCrypto where it has the curves. The library's own providers
+// would pull every other suite into the bundle.
 
 import { concat, integer, utf8 } from '../account/bytes';
+import { loadEd25519 } from '../ed25519';
 import { Aes128Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256 } from '../hpkecore';
-import type { CiphersuiteImpl, Hpke, Signature } from 'ts-mls';
+import type { CiphersuiteImpl, Hpke } from 'ts-mls';
 import { makeHashImpl } from 'ts-mls/crypto/implementation/default/makeHashImpl.js';
 import { makeKdfImpl } from 'ts-mls/crypto/implementation/default/makeKdfImpl.js';
 import { defaultRng } from 'ts-mls/crypto/implementation/default/rng.js';
@@ -12,24 +13,6 @@ import { makeGenericHpke } from 'ts-mls/crypto/implementation/hpke.js';
 export const suiteName = 'MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519';
 
 const buffer = (bytes: Uint8Array) => bytes as Uint8Array<ArrayBuffer>;
-
-const ed25519: Signature = {
-  async keygen() {
-    const { publicKey, privateKey } = await crypto.subtle.generateKey('Ed25519', true, ['sign', 'verify']) as CryptoKeyPair;
-    return {
-      publicKey: new Uint8Array(await crypto.subtle.exportKey('raw', publicKey)),
-      signKey: new Uint8Array(await crypto.subtle.exportKey('pkcs8', privateKey)),
-    };
-  },
-  async sign(signKey, message) {
-    const key = await crypto.subtle.importKey('pkcs8', buffer(signKey), 'Ed25519', false, ['sign']);
-    return new Uint8Array(await crypto.subtle.sign('Ed25519', key, buffer(message)));
-  },
-  async verify(publicKey, message, signature) {
-    const key = await crypto.subtle.importKey('raw', buffer(publicKey), 'Ed25519', false, ['verify']);
-    return crypto.subtle.verify('Ed25519', key, buffer(signature), buffer(message));
-  },
-};
 
 const aesGcm = (operation: 'encrypt' | 'decrypt') => async (key: Uint8Array, nonce: Uint8Array, aad: Uint8Array, data: Uint8Array) => {
   const imported = await crypto.subtle.importKey('raw', buffer(key), 'AES-GCM', false, [operation]);
@@ -64,8 +47,40 @@ function makeDerivedKeysExportable(hpke: Hpke): Hpke {
   };
 }
 
+interface X25519 {
+  createKem(): CipherSuite['kem'];
+  derivePublicKey(privateKey: Uint8Array): Promise<Uint8Array>;
+}
+
+const nativeX25519: X25519 = {
+  createKem: () => new DhkemX25519HkdfSha256(),
+  // The product with the base point (RFC 7748 §6.1).
+  async derivePublicKey(privateKey) {
+    const kem = new DhkemX25519HkdfSha256();
+    const basePoint = await kem.deserializePublicKey(Uint8Array.from({ length: 32 }, (_, i) => (i === 0 ? 9 : 0)));
+    return new Uint8Array(await crypto.subtle.deriveBits({ name: 'X25519', public: basePoint }, await kem.deserializePrivateKey(privateKey), 256));
+  },
+};
+
+let nativeWorks: Promise<boolean> | undefined;
+
+/** A browser may know the algorithm, and still fail to import or export its keys. */
+async function testNativeX25519(): Promise<boolean> {
+  const kem = nativeX25519.createKem();
+  const { privateKey, publicKey } = await kem.generateKeyPair();
+  const derived = await nativeX25519.derivePublicKey(new Uint8Array(await kem.serializePrivateKey(privateKey)));
+  await kem.deriveKeyPair(derived);
+  return derived.join() === new Uint8Array(await kem.serializePublicKey(publicKey)).join();
+}
+
+async function loadX25519(): Promise<X25519> {
+  nativeWorks ??= testNativeX25519().catch(() => false);
+  return await nativeWorks ? nativeX25519 : import('./x25519fallback');
+}
+
 export async function loadSuite(): Promise<CiphersuiteImpl> {
-  const hpke = new CipherSuite({ kem: new DhkemX25519HkdfSha256(), kdf: new HkdfSha256(), aead: new Aes128Gcm() });
+  const [x25519, ed25519] = await Promise.all([loadX25519(), loadEd25519()]);
+  const hpke = new CipherSuite({ kem: x25519.createKem(), kdf: new HkdfSha256(), aead: new Aes128Gcm() });
   return {
     name: suiteName,
     kdf: makeKdfImpl(new HkdfSha256()),
@@ -76,8 +91,7 @@ export async function loadSuite(): Promise<CiphersuiteImpl> {
   };
 }
 
-/** The public key of an HPKE private key: its product with the base point (RFC 7748 §6.1). */
-export async function derivePublicKey({ hpke }: CiphersuiteImpl, privateKey: Uint8Array): Promise<Uint8Array> {
-  const basePoint = await hpke.importPublicKey(Uint8Array.from({ length: 32 }, (_, i) => (i === 0 ? 9 : 0)));
-  return new Uint8Array(await crypto.subtle.deriveBits({ name: 'X25519', public: basePoint }, await hpke.importPrivateKey(privateKey), 256));
+/** Returns the public key of an HPKE private key. */
+export async function derivePublicKey(privateKey: Uint8Array): Promise<Uint8Array> {
+  return (await loadX25519()).derivePublicKey(privateKey);
 }

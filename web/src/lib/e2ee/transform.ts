@@ -28,7 +28,7 @@ export function createFrameCrypto(hooks: FrameHooks): FrameCrypto {
  * late answer is no failure: a slow network or CPU must not cost a meeting its encryption.
  */
 export async function frameCryptoWorks(): Promise<boolean> {
-  if (typeof RTCRtpScriptTransform !== 'function') return false;
+  if (typeof RTCRtpScriptTransform !== 'function' && !('createEncodedStreams' in (globalThis.RTCRtpSender?.prototype ?? {}))) return false;
   let worker: Worker;
   try {
     worker = new FrameWorker();
@@ -69,13 +69,13 @@ class WorkerFrameCrypto implements FrameCrypto {
       void this.sendCommand({ type: 'setSource', sender: index, source });
       return;
     }
-    sender.transform = this.createTransform({ mid, sender: this.senders.length, source });
+    this.attachTransform(sender, { mid, sender: this.senders.length, source });
     this.senders.push(sender);
   }
 
   attachReceiver(receiver: RTCRtpReceiver, mid: string): void {
     if (this.receivers.has(receiver)) return;
-    receiver.transform = this.createTransform({ mid });
+    this.attachTransform(receiver, { mid });
     this.receivers.add(receiver);
   }
 
@@ -105,8 +105,14 @@ class WorkerFrameCrypto implements FrameCrypto {
     for (const resolve of this.pending.splice(0)) resolve();
   }
 
-  private createTransform(options: TransformOptions): RTCRtpScriptTransform {
-    return new RTCRtpScriptTransform(this.worker, options);
+  private attachTransform(target: RTCRtpSender | RTCRtpReceiver, options: TransformOptions): void {
+    if (typeof RTCRtpScriptTransform === 'function') {
+      target.transform = new RTCRtpScriptTransform(this.worker, options);
+      return;
+    }
+    // Chromium before 141 has only this predecessor.
+    const { readable, writable } = (target as unknown as { createEncodedStreams(): ReadableWritablePair }).createEncodedStreams();
+    void this.sendCommand({ type: 'attachStreams', options, readable, writable }, [readable, writable]);
   }
 
   private sendCommand(command: Command, transfer: Transferable[] = []): Promise<void> {

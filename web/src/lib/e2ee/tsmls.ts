@@ -49,7 +49,7 @@ async function adoptState(state: ClientState, suite: CiphersuiteImpl, inherited:
     // ts-mls omits this check of a path secret, in a commit (RFC 9420 §7.5) and in a Welcome (§12.4.3.1).
     for (const [node, key] of derived) {
       const expected = publicKeyOf(state.ratchetTree[Number(node)]);
-      if (expected && !equal(await derivePublicKey(suite, key), expected)) throw new Error('mls: a path secret does not match the public key of its node');
+      if (expected && !equal(await derivePublicKey(key), expected)) throw new Error('mls: a path secret does not match the public key of its node');
     }
     // No application message uses MLS framing, so nothing of an earlier epoch is needed.
     return new Epoch({ ...state, privatePath: { ...state.privatePath, privateKeys }, historicalReceiverData: new Map() }, suite, committer);
@@ -160,7 +160,7 @@ async function newApplicant(suite: CiphersuiteImpl, keys: { signKey: Uint8Array;
   };
 }
 
-/** Loads the implementation. Its operations reject if the browser lacks X25519 or Ed25519. */
+/** Loads the implementation. */
 export async function loadMls(): Promise<Mls> {
   const suite = await loadSuite();
   return {

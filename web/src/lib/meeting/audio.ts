@@ -3,11 +3,13 @@
 
 import { canChooseSpeaker, listDevices } from './media';
 import { preference, remember } from '../settings';
+import { activeElements, routeDuringGesture, takeAudioElement } from './speakerpool';
 
 const chimeHz = [523.25, 659.25, 783.99]; // c, e, g
 /** A falling interval, for a loss of protection. */
 export const warningHz = [587.33, 415.3];
 const chimeMs = 1400;
+const replayMs = 1000;
 
 export class AudioSinks {
   private readonly holder: HTMLElement;
@@ -26,6 +28,7 @@ export class AudioSinks {
     for (const [mid, sink] of this.sinks) {
       if (tracks.has(mid)) continue;
       this.tracks.delete(sink);
+      activeElements.delete(sink);
       sink.srcObject = null;
       sink.remove();
       this.sinks.delete(mid);
@@ -50,6 +53,7 @@ export class AudioSinks {
 
   /** Switches to a speaker and remembers it. If the browser refuses it, rejects and changes nothing. */
   async selectSpeaker(id: string): Promise<void> {
+    routeDuringGesture(id);
     if (canChooseSpeaker()) await document.createElement('audio').setSinkId(id);
     remember('speaker', id);
     await Promise.all([...this.sinks.values()].map((sink) => routeOutput(sink)));
@@ -65,7 +69,7 @@ export class AudioSinks {
   async chime(notesHz: readonly number[] = chimeHz): Promise<void> {
     const context = new AudioContext();
     const out = context.createMediaStreamDestination();
-    const sink = document.createElement('audio');
+    const sink = takeAudioElement();
     await routeOutput(sink);
     const start = context.currentTime + 0.05;
     notesHz.forEach((hz, i) => {
@@ -88,7 +92,10 @@ export class AudioSinks {
   }
 
   private add(mid: string): HTMLAudioElement {
-    const sink = document.createElement('audio');
+    const sink = takeAudioElement();
+    activeElements.add(sink);
+    sink.onpause = () => this.replayLater(sink);
+    sink.onplaying = () => [...this.sinks.values()].some(({ paused }) => paused) || this.blocked(false);
     sink.autoplay = true;
     sink.muted = this.muted;
     sink.dataset['mid'] = mid;
@@ -103,6 +110,15 @@ export class AudioSinks {
     if (this.tracks.get(sink) !== track) return; // replaced or removed meanwhile
     sink.srcObject = new MediaStream([track]);
     this.play(sink);
+  }
+
+  /** A phone pauses audio for a call or a voice assistant, and does not say when that is over. */
+  private replayLater(sink: HTMLAudioElement): void {
+    setTimeout(() => {
+      if (!sink.paused || this.tracks.get(sink)?.readyState !== 'live') return;
+      if (!document.hidden) this.play(sink);
+      if (sink.paused) this.replayLater(sink);
+    }, replayMs);
   }
 
   private play(sink: HTMLAudioElement): void {

@@ -5,6 +5,7 @@
 import { preference } from '../settings';
 import { trace } from '../trace';
 import type { Source } from '../wire';
+import { watchInterruptions } from './interruption';
 
 /**
  * Why a device could not be opened: the user denied access (`denied`), the operating system did
@@ -45,13 +46,21 @@ export interface EffectHooks {
   hideBackground(device: MediaStreamTrack, signal: AbortSignal): Promise<ProcessedTrack>;
 }
 
+/** The tracks of microphones and cameras. Others, such as a screen's, are also muted while they merely have no new frame. */
+const deviceTracks = new WeakSet<MediaStreamTrack>();
+
 export class LocalMedia {
+  private readonly unwatch = new Map<Source, () => void>();
   private readonly opened = new Map<Source, Opened>();
   private readonly opening = new Map<Source, AbortController>();
   private readonly ended: (source: Source) => void;
   private readonly effects: EffectHooks | undefined;
   /** How often all was given back: what was asked for before that comes too late. */
   closings = 0;
+  /** Called when `isInterrupted` changes. */
+  onInterruption?: (source: Input) => void;
+  /** Called when an interrupted source should be opened again. */
+  onStall?: (source: Input) => void;
 
   /** `ended` reports a track that the device or the user stopped. */
   constructor(ended: (source: Source) => void, effects?: EffectHooks) {
@@ -66,6 +75,11 @@ export class LocalMedia {
   /** The id of the device that is open, '' if none is. */
   device(source: Source): string {
     return this.opened.get(source)?.device.getSettings().deviceId ?? '';
+  }
+
+  /** Whether the system withholds the audio or video of an open device. */
+  isInterrupted(source: Source): boolean {
+    return this.unwatch.has(source) && this.opened.get(source)?.device.muted === true;
   }
 
   /** Whether the open camera faces away from the user. Its self-view is not mirrored. */
@@ -95,6 +109,9 @@ export class LocalMedia {
     const opened = await this.applyEffects(source, device, signal);
     if (source === 'camera') opened.track.contentHint ||= 'motion';
     this.keep(source, opened, signal);
+    if (!signal.aborted && deviceTracks.has(device)) {
+      this.unwatch.set(source, watchInterruptions(device, () => this.onInterruption?.(source), () => this.onStall?.(source)));
+    }
     return signal.aborted ? '' : problem;
   }
 
@@ -114,6 +131,8 @@ export class LocalMedia {
   close(source: Source): void {
     const opened = this.opened.get(source);
     this.opened.delete(source);
+    this.unwatch.get(source)?.();
+    this.unwatch.delete(source);
     if (opened) release(opened);
   }
 
@@ -145,7 +164,7 @@ export class LocalMedia {
   // Tries the preferred device, then the one that is open, then the default.
   protected async acquireDevice(source: Input, restart: boolean, signal: AbortSignal): Promise<{ device: MediaStreamTrack; problem: MediaProblem | '' }> {
     const previous = this.device(source);
-    if (restart && previous === preference(source)) this.close(source);
+    if ((restart && previous === preference(source)) || this.isInterrupted(source)) this.close(source);
     let failure: MediaFailure | undefined;
     for (const id of new Set([preference(source), previous || preference(source), ''])) {
       try {
@@ -228,6 +247,7 @@ async function requestDevice(source: Input, id: string): Promise<MediaStreamTrac
     : { video: { ...deviceId, width: { ideal: 1280 }, height: { ideal: 720 }, frameRate: { ideal: 30 } } };
   const [track] = (await capture(() => navigator.mediaDevices.getUserMedia(constraints))).getTracks();
   if (!track) throw new MediaFailure('missing', source);
+  deviceTracks.add(track);
   return track;
 }
 

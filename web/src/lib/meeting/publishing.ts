@@ -59,6 +59,8 @@ export class Publishing {
     this.failed = options.failed;
     this.fellBack = options.fellBack;
     this.refused = options.refused;
+    media.onInterruption = (source) => void this.after(source, () => this.reportInterruption(source));
+    media.onStall = (source) => void (store.get().own[source].on && this.set(source, true));
   }
 
   /** What to publish when joining. Microphone and camera always, muted if off: turning them on later needs no offer. */
@@ -132,6 +134,7 @@ export class Publishing {
     this.own(source, on ? { on, problem: '' } : { on });
     this.obey(source); // at once: the rest may have to wait for a device that is being opened
     if (source === 'camera' && !on) this.media.giveUp(source);
+    if (on && source !== 'screen' && this.media.isInterrupted(source)) void this.reopen(source);
     return this.settle(source);
   }
 
@@ -155,6 +158,7 @@ export class Publishing {
       if (!this.media.track(source)) return; // only now: it may just have been opened
       if (await this.open(source, selection)) await this.session?.setTrack(source, this.media.track(source));
       else await this.stop(source); // or the earlier one went on, and the page would say that it is off
+      await this.reportInterruption(source);
     });
   }
 
@@ -216,7 +220,15 @@ export class Publishing {
     const track = this.media.track(source);
     if (!track || !this.store.get().own[source].on) return; // what took the wish back waits behind this
     await this.session?.setTrack(source, track);
-    await this.tell(source, false);
+    await this.reportInterruption(source);
+  }
+
+  /** The others see an interrupted source as muted. It stays on, so that it resumes by itself. */
+  private async reportInterruption(source: Input): Promise<void> {
+    const interrupted = this.media.isInterrupted(source);
+    const own = this.store.get().own[source];
+    if (interrupted !== !!own.interrupted) this.own(source, { interrupted });
+    if (own.on && this.media.track(source)) await this.tell(source, interrupted);
   }
 
   private async stop(source: 'microphone' | 'camera'): Promise<void> {

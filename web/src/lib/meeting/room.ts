@@ -374,6 +374,11 @@ export class Room {
     this.show();
   }
 
+  /** Tests the socket, which may have died silently while the page was hidden. */
+  checkConnection(): void {
+    this.signaling?.probe();
+  }
+
   networkChanged(): void {
     this.signaling?.nudge();
     this.recovery?.networkChanged();

@@ -187,7 +187,7 @@ export class Signaling {
       clearTimeout(this.retryTimer);
       this.resume();
     } else {
-      this.probe(networkProbeMs);
+      this.probe();
     }
   }
 
@@ -195,7 +195,7 @@ export class Signaling {
    * Resumes unless the socket shows life in time: a cut link closes no socket. Each failed probe in
    * a row doubles the timeout, so that a slow link can deliver a large frame.
    */
-  probe(timeoutMs: number): void {
+  probe(timeoutMs = networkProbeMs): void {
     this.ping(Math.min(this.extendTimeout(timeoutMs) * 2 ** this.failedProbes, this.heartbeatMs));
   }
 

@@ -43,6 +43,8 @@ export type Over = 'left' | 'removed' | 'ended' | 'replaced' | 'failed';
 export interface Own {
   on: boolean; // requested state: unmuted, camera on, or sharing
   busy: boolean; // the device is being opened
+  /** While `on`: the system has paused the device, as for a telephone call. Turning the source on again reopens it. */
+  interrupted?: boolean;
   problem: MediaProblem | ''; // why the source could not be turned on
   track: string; // track ID in the meeting; '' before publishing
 }
@@ -594,7 +596,7 @@ export function tiles(s: State): Tile[] {
       });
     }
     const picture = self ? s.own.camera.on && !s.own.camera.busy : camera !== undefined && !camera.muted;
-    const muted = self ? !s.own.microphone.on : (microphone?.muted ?? true);
+    const muted = self ? !s.own.microphone.on || !!s.own.microphone.interrupted : (microphone?.muted ?? true);
     const tile: Tile = {
       ...base, key: p.id, kind: 'person', mid: picture && !self ? slotOf(camera?.id ?? '') : '',
       video: picture ? camera?.id || 'own' : '', muted, speaking: !muted && s.speaker === p.id, spoke: s.spoke === p.id,

@@ -2,6 +2,7 @@
 // frame worker (docs/reference/e2ee-protocol.md#viewer-links). It never accepts plaintext.
 
 import { NO_LEAF } from '../e2ee/frames';
+import { combineSignals } from '../signals';
 import type { FrameCrypto, SlotReport } from '../e2ee/frames';
 import { createFrameCrypto, frameCryptoWorks } from '../e2ee/transform';
 import { ViewerAccess, readClaimedEpoch } from '../e2ee/viewersecret';
@@ -109,7 +110,7 @@ export class ViewerKeys {
     try {
       const response = await fetch(`/whep/${encodeURIComponent(this.room)}/keys?after=${this.after}${alarm}`, {
         headers: { Authorization: `Bearer ${token}` }, credentials: 'omit', cache: 'no-store',
-        signal: AbortSignal.any([this.closing.signal, AbortSignal.timeout(pollTimeoutMs)]),
+        signal: combineSignals([this.closing.signal, AbortSignal.timeout(pollTimeoutMs)]),
       });
       const { keys, code = 'internal', detail = '' } = await response.json() as Partial<KeysResponse> & { code?: string; detail?: string };
       return response.ok && Array.isArray(keys) ? { keys: keys.slice(0, 4) } : { keys: [], code, detail };

@@ -1,6 +1,7 @@
 // The requests that store and fetch the files of one space.
 
 import type { Bytes } from '../account/bytes';
+import { combineSignals } from '../signals';
 import { Failure } from '../api';
 import type { Messaging } from '../schema';
 import { chunkBytes, countChunks, openChunk, sealChunk } from './attachment';
@@ -21,7 +22,7 @@ export interface Transfer {
 async function persist<T>({ signal, waiting }: Transfer, attempt: (signal: AbortSignal) => Promise<T>): Promise<T> {
   for (let failures = 0; !signal.aborted; failures++) {
     try {
-      const result = await attempt(AbortSignal.any([signal, AbortSignal.timeout(chunkTimeoutMs)]));
+      const result = await attempt(combineSignals([signal, AbortSignal.timeout(chunkTimeoutMs)]));
       waiting?.(false);
       return result;
     } catch (e) {

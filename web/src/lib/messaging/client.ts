@@ -107,7 +107,8 @@ export class MessagingClient {
     this.statuses = new Statuses(this.services);
     this.push = new Push(this.services.transport);
     this.directory = new Directory(this.services);
-    this.outbox = new Outbox(backend.outbox, async (entry) => (await this.fetchSpace(entry.space)).submit(entry), changed);
+    // A message may wait for the KMS before any request is made.
+    this.outbox = new Outbox(backend.outbox, (entry) => this.services.transport.watchRequest(this.fetchSpace(entry.space).then((space) => space.submit(entry))), changed);
     this.socket = new EventSocket(backend.origin, this.services.transport, {
       connected: () => this.resync(),
       disconnected: () => {

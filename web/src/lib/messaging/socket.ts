@@ -1,6 +1,7 @@
 // The event socket. It authenticates, and reconnects until it is closed.
 
 import type { Refused } from '../api';
+import { listenForReturn } from '../pageevents';
 import { retryDelayMs } from './transport';
 import type { Transport } from './transport';
 import { basePath } from './wire';
@@ -8,6 +9,7 @@ import type { Command, Event } from './wire';
 
 const path = '/events';
 const replyTimeoutMs = 20_000;
+const probeTimeoutMs = 2500;
 // Shorter than the fifth of its lifetime that a token has left when it is refreshed. The exchange
 // also detects a dead connection.
 const reauthenticationMs = 30_000;
@@ -29,11 +31,16 @@ export class EventSocket {
   private authorization = '';
   private failures = 0;
   private ready = false;
+  private probeTimer: ReturnType<typeof setTimeout> | undefined;
+  private askedAt = 0; // the start of the latest authentication
+  private failedProbes = 0; // since the last prompt answer
+  private lifetime: AbortController | undefined;
 
   constructor(origin: string, transport: Transport, listener: SocketListener) {
     this.url = origin.replace(/^http/, 'ws') + basePath + path;
     this.transport = transport;
     this.listener = listener;
+    transport.onOverdue = () => this.checkConnection();
   }
 
   get connected(): boolean {
@@ -45,6 +52,8 @@ export class EventSocket {
     this.close();
     const socket = new WebSocket(this.url, 'sotto.messaging.v1');
     this.socket = socket;
+    this.lifetime = new AbortController();
+    listenForReturn(() => this.checkConnection(), this.lifetime.signal);
     socket.onopen = () => void this.authenticate(null);
     socket.onclose = () => this.reconnectLater();
     socket.onmessage = ({ data }: MessageEvent<string>) => this.handleEvent(JSON.parse(data) as Event);
@@ -64,6 +73,8 @@ export class EventSocket {
   }
 
   close(): void {
+    this.lifetime?.abort();
+    this.cancelProbe();
     clearTimeout(this.timer);
     const { socket } = this;
     this.socket = null;
@@ -71,6 +82,21 @@ export class EventSocket {
     if (!socket) return;
     socket.onopen = socket.onclose = socket.onmessage = null;
     socket.close();
+  }
+
+  /** Reconnects unless a frame arrives in time. Each failure doubles the timeout, so that a slow link keeps its socket. */
+  private checkConnection(): void {
+    if (!this.ready || this.probeTimer) return;
+    this.probeTimer = setTimeout(() => {
+      this.failedProbes++;
+      this.reconnectLater();
+    }, Math.min(probeTimeoutMs * 2 ** this.failedProbes, replyTimeoutMs));
+    void this.authenticate(null);
+  }
+
+  private cancelProbe(): void {
+    clearTimeout(this.probeTimer);
+    this.probeTimer = undefined;
   }
 
   private schedule(ms: number, action: () => void): void {
@@ -87,6 +113,7 @@ export class EventSocket {
   private async authenticate(refused: Refused | null): Promise<void> {
     const { socket } = this;
     this.schedule(replyTimeoutMs, () => this.reconnectLater());
+    this.askedAt = Date.now();
     const credentials = await this.transport.authorize('GET', path, refused).catch(() => null);
     if (socket !== this.socket) return;
     if (!credentials) return this.reconnectLater();
@@ -95,6 +122,7 @@ export class EventSocket {
   }
 
   private handleEvent(event: Event): void {
+    this.cancelProbe();
     if (event.type === 'refused') {
       const isCredential = event.error.code === 'unauthorized' || event.error.code === 'use_dpop_nonce';
       if (!isCredential) return this.reconnectLater();
@@ -102,6 +130,7 @@ export class EventSocket {
     }
     if (event.type !== 'ready') return this.listener.received(event);
     this.failures = 0;
+    if (Date.now() - this.askedAt < probeTimeoutMs / 2) this.failedProbes = 0;
     this.schedule(reauthenticationMs, () => void this.authenticate(null));
     if (this.ready) return;
     this.ready = true;

@@ -7,9 +7,10 @@ import { basePath } from './wire';
 import type { Problem } from './wire';
 
 const requestTimeoutMs = 30_000;
+const overdueMs = 1000;
 const maxRetryDelayMs = 4000;
 const maxAttempts = 6;
-const transientCodes = new Set(['network', 'interrupted', 'busy', 'rate_limited', 'unavailable', 'internal', 'stale_epoch', 'use_dpop_nonce']);
+const transientCodes = new Set(['network', 'interrupted', 'busy', 'rate_limited', 'unavailable', 'internal', 'browser_storage', 'stale_epoch', 'use_dpop_nonce']);
 
 export const hasCode = (error: unknown, code: string): boolean => failureOf(error).code === code;
 
@@ -37,9 +38,16 @@ export async function retry<T>(operation: () => Promise<T>): Promise<T> {
 export class Transport {
   private readonly backend: Pick<Backend, 'origin' | 'agent'>;
   private nonce = '';
+  /** Called when a watched request takes long enough to doubt the connection. */
+  onOverdue?: () => void;
 
   constructor(backend: Pick<Backend, 'origin' | 'agent'>) {
     this.backend = backend;
+  }
+
+  watchRequest<T>(request: Promise<T>): Promise<T> {
+    const timer = setTimeout(() => this.onOverdue?.(), overdueMs);
+    return request.finally(() => clearTimeout(timer));
   }
 
   /** Sends a JSON request, with retries. */
@@ -49,7 +57,7 @@ export class Transport {
 
   /** Sends a JSON request once. */
   async attempt<T = void>(method: string, path: string, body?: object): Promise<T> {
-    const response = await this.fetch(method, path, body ? { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } } : {});
+    const response = await this.watchRequest(this.fetch(method, path, body ? { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } } : {}));
     try {
       return (response.status === 204 ? undefined : await response.json()) as T;
     } catch (e) {

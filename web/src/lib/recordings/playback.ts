@@ -2,6 +2,7 @@
 // Extensions.
 
 import { Failure } from '../api';
+import { combineSignals } from '../signals';
 import type { EncryptedVideo } from './video';
 
 const mediaType = 'video/mp4; codecs="avc1.64001f, mp4a.40.2"';
@@ -76,7 +77,7 @@ class Feeder {
     element.addEventListener('waiting', () => this.recoverFromStall(), { signal });
     while (!signal.aborted) {
       this.window = new AbortController();
-      const current = AbortSignal.any([signal, this.window.signal]);
+      const current = combineSignals([signal, this.window.signal]);
       this.first = this.next = this.findSegment(element.currentTime - reorderSeconds);
       if (this.buffer.buffered.length > 0) await this.change(() => this.buffer.remove(0, Infinity));
       await this.feed(current).catch((e: unknown) => { if (!current.aborted) throw e; });

@@ -13,7 +13,7 @@ import { Replica } from './replica';
 const writeIntervalMs = 50; // with the cursor's interval, it stays below the request limits
 const [minRetryMs, maxRetryMs] = [100, 3000];
 const transientCodes = new Set([
-  'network', 'interrupted', 'busy', 'rate_limited', 'unavailable', 'internal', 'stale_epoch', 'use_dpop_nonce', 'session_gone', 'conflict', 'e2ee_no_key',
+  'network', 'interrupted', 'busy', 'rate_limited', 'unavailable', 'internal', 'browser_storage', 'stale_epoch', 'use_dpop_nonce', 'session_gone', 'conflict', 'e2ee_no_key',
 ]);
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

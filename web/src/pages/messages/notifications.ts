@@ -10,6 +10,7 @@ import { pathOfSpace } from './route';
 import { nameOf } from './people/names';
 import { findRegistration } from './pushsetup';
 import type { NotificationData } from './pushworker';
+import { replaceNotification } from './replacenotification';
 import type { Shell } from './shell';
 
 /** Whether a space's unread messages count in the page title. */
@@ -44,7 +45,7 @@ export async function notifyOfMessage(app: Shell, client: MessagingClient, space
     const title = m('notification', { name: nameOf(client, message.sender) });
     const registration = await findRegistration();
     // The service worker can see its own notifications only, and must not repeat this one.
-    if (registration?.active) return await registration.showNotification(title, { tag: space.id, data: { path, sequence: message.sequence } satisfies NotificationData });
+    if (registration?.active) return await replaceNotification(registration, title, { tag: space.id, data: { path, sequence: message.sequence } satisfies NotificationData });
     const notification = new Notification(title, { tag: space.id });
     notification.onclick = () => {
       notification.close();

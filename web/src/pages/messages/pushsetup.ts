@@ -13,6 +13,8 @@ const renewalMs = 24 * 3600_000;
 const subscribed = new WeakSet<MessagingClient>();
 
 export const supportsPush = (): boolean => 'serviceWorker' in navigator && 'PushManager' in window && 'Notification' in window;
+/** iOS has push only in an application on the Home Screen. `standalone` is false in its tabs. */
+export const needsInstallForPush = (): boolean => !supportsPush() && 'standalone' in navigator && navigator.standalone === false;
 export const isSubscribed = (client: MessagingClient): boolean => subscribed.has(client);
 
 async function subscribe(client: MessagingClient): Promise<void> {

@@ -3,6 +3,7 @@
 import { findPushText } from '../../ui/text/push';
 import { isSpaceId } from '../../lib/messaging/wire';
 import { showCallNotification } from './calls/pushnotification';
+import { replaceNotification } from './replacenotification';
 
 /** The `data` of a notification. */
 export interface NotificationData { path: string; sequence: number }
@@ -47,7 +48,7 @@ async function showMessage(message: Record<string, unknown>): Promise<void> {
   // An open page has already announced the message, with the sender's name.
   const announced = (await worker.registration.getNotifications({ tag })).find((shown) => (shown.data as NotificationData | null)?.sequence === sequence);
   const title = announced?.title ?? texts[message['mention'] === true ? 'mention' : 'message'];
-  await worker.registration.showNotification(title, { tag, data, lang, renotify: !announced } as NotificationOptions);
+  await replaceNotification(worker.registration, title, { tag, data, lang, renotify: !announced } as NotificationOptions);
   await updateBadge().catch(() => undefined); // not installed, or not permitted
 }
 
@@ -68,5 +69,5 @@ worker.addEventListener('install', (e) => e.waitUntil(worker.skipWaiting()));
 worker.addEventListener('push', (e) => e.waitUntil(showMessage(parseMessage(e.data))));
 worker.addEventListener('notificationclick', (e) => {
   e.notification.close();
-  e.waitUntil(openPath((e.notification.data as NotificationData).path));
+  e.waitUntil(openPath((e.notification.data as NotificationData | null)?.path ?? '/messages'));
 });

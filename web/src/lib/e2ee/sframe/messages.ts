@@ -14,6 +14,7 @@ export type Command =
   | { readonly type: 'acceptPlaintext'; readonly accept: boolean }
   | { readonly type: 'setSource'; readonly sender: number; readonly source: Source }
   | { readonly type: 'setAnswer'; readonly sdp: string }
+  | { readonly type: 'attachStreams'; readonly options: TransformOptions; readonly readable: ReadableStream; readonly writable: WritableStream }
   | { readonly type: 'selfTest' };
 
 export type WorkerEvent =

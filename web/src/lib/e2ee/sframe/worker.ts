@@ -101,6 +101,9 @@ scope.onmessage = ({ data: command }) => {
     case 'setAnswer':
       formatsByMid = parseFormats(command.sdp);
       break;
+    case 'attachStreams':
+      scope.onrtctransform({ transformer: command });
+      break;
     case 'selfTest':
       void runSelfTest().catch(() => false).then((passed) => scope.postMessage({ type: 'selfTested', passed }));
       break;

@@ -14,6 +14,6 @@ export function startViewer(room: string, audioContainer: HTMLElement): void {
   addEventListener('hashchange', () => void app.start());
   addEventListener('online', () => app.networkChanged());
   addEventListener('pagehide', () => app.leave());
-  addEventListener('pointerdown', () => app.state.blocked && app.soundOn(), { capture: true });
+  addEventListener('click', () => app.state.blocked && app.soundOn(), { capture: true });
   void app.start();
 }

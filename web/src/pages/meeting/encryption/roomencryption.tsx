@@ -15,6 +15,7 @@ import { useEventListener } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
 import type { Key } from '../../../ui/i18n';
 import type { App } from '../app';
+import { useFrameTest } from './useframetest';
 
 const refreshMs = 5000;
 /** How long the state must have been in view for a join to count as consent. */
@@ -128,11 +129,12 @@ export function RoomEncryptionStatus({ status: { verdict, details, setInView } }
       setInView(false);
     };
   }, []);
-  const { tone, glyph, title } = looks[verdict];
+  const isBroken = useFrameTest(verdict === 'encrypted');
+  const { tone, glyph, title } = isBroken ? { tone: 'poor', glyph: 'warning', title: 'consent.pre.frames' } as const : looks[verdict];
   return (
     <div ref={element} class={`verdict room-encryption ${tone}`} role="status" data-encryption={verdict}>
       <Icon name={glyph} />
-      <span><strong>{t(title)}</strong><span>{details.map((key) => t(key)).join(' ')}</span></span>
+      <span><strong>{t(title)}</strong><span>{isBroken ? t('consent.pre.frames.hint') : details.map((key) => t(key)).join(' ')}</span></span>
     </div>
   );
 }

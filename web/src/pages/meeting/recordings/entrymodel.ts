@@ -1,6 +1,7 @@
 // The state of one encrypted recording in the list: its decrypted details and its download.
 
 import { failureOf } from '../../../lib/api';
+import { combineSignals } from '../../../lib/signals';
 import { sanitizeName } from '../../../lib/messaging/attachment';
 import { saveFile as saveStream } from '../../messages/saving';
 import { saveFile } from './api';
@@ -73,7 +74,7 @@ export class EntryModel {
   async toggleDownload(title: string): Promise<void> {
     if (this.download) return this.download.controller.abort();
     const download = this.download = { controller: new AbortController(), percent: 0 };
-    const signal = AbortSignal.any([download.controller.signal, this.list.signal]);
+    const signal = combineSignals([download.controller.signal, this.list.signal]);
     const noteProgress = (fraction: number): void => {
       const percent = Math.floor(fraction * 100);
       if (percent === download.percent) return;

@@ -2,6 +2,7 @@
 // (docs/reference/recording-format.md#api).
 
 import type { Account } from '../../../lib/account/account';
+import { combineSignals } from '../../../lib/signals';
 import type { Bytes } from '../../../lib/account/bytes';
 import { findColleague } from '../../../lib/account/colleague';
 import type { DirectoryEntry } from '../../../lib/account/identity';
@@ -213,7 +214,7 @@ export async function openSource(id: string, download: boolean): Promise<VideoSo
     const lost = (e: unknown): never => { throw new Failure(signal.aborted ? 'cancelled' : 'network', String(e)); };
     const response = await fetch(`${libraryPath}/${encodeURIComponent(id)}/video`, {
       headers: { authorization: `Bearer ${ticket}`, range: `bytes=${from}-${to - 1}` }, credentials: 'omit', cache: 'no-store',
-      signal: AbortSignal.any([signal, AbortSignal.timeout(rangeTimeoutMs)]),
+      signal: combineSignals([signal, AbortSignal.timeout(rangeTimeoutMs)]),
     }).catch(lost);
     if (response.status === 401 && mayRenew) {
       const renewed = await open();

@@ -23,11 +23,11 @@ import { WaitingStrip } from '../waitingroom/waitingstrip';
 import { WhiteboardSlot } from '../whiteboard/lazy';
 import { ArchiveMark, CallStrip, directCallTitle } from './call';
 import { BroadcastMark, ExternalMark, KeyHolderMarks, MarkAnnouncement, RecordingMark } from './marks';
-import { BlockedAudioStrip, ConnectionBanner, SharingStrip } from './strips';
+import { BlockedAudioStrip, ConnectionBanner, InterruptionStrip, SharingStrip } from './strips';
 import { UnrecordedStrip } from './unrecorded';
 
 const marks = [LockButton, KeyHolderMarks, RecordingMark, BroadcastMark, ExternalMark, ArchiveMark];
-const strips = [ConnectionBanner, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, BlockedAudioStrip, PollStrip, CaptionStrip, CallStrip];
+const strips = [ConnectionBanner, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutStrip, SharingStrip, InterruptionStrip, BlockedAudioStrip, PollStrip, CaptionStrip, CallStrip];
 const panels = { chat: ChatPanel, people: ParticipantPanel, polls: PollPanel };
 
 /** With `floatingControls`, it is a small window above another page. */

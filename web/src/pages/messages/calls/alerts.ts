@@ -12,6 +12,7 @@ import { shouldNotify } from '../notifications';
 import { nameOf } from '../people/names';
 import { findRegistration } from '../pushsetup';
 import { pathOfSpace } from '../route';
+import { replaceNotification } from '../replacenotification';
 import type { Shell } from '../shell';
 import { nameParty } from '../telephone/labels';
 import { Line } from '../telephone/line';
@@ -98,6 +99,6 @@ async function showNotification({ spaceId, sequence }: Pick<Call, 'spaceId' | 's
     const shown = Object.assign(new Notification(title, options), { onclick: () => focus() });
     return async () => shown.close();
   }
-  await registration.showNotification(title, options);
+  await replaceNotification(registration, title, options);
   return async () => (await registration.getNotifications(options))[0]?.close();
 }

@@ -1,6 +1,7 @@
 // Shows the push messages of calls. It runs in the service worker.
 
 import type english from '../../../ui/text/en/push';
+import { replaceNotification } from '../replacenotification';
 
 export const tagCall = (space: string): string => `call ${space}`;
 
@@ -16,12 +17,12 @@ export async function showCallNotification(registration: ServiceWorkerRegistrati
   const options = { tag: tagCall(space), data, lang };
   if (state !== 'ringing') {
     const title = state === 'missed' ? texts.callMissed : state === 'declined' ? texts.callDeclined : texts.callAnswered;
-    return registration.showNotification(title, { ...options, silent: true });
+    return replaceNotification(registration, title, { ...options, silent: true });
   }
   // An open page may have announced the call, with the caller's name. A silent notification is
   // the outcome of an earlier call, whose sequence number a restored appliance may reuse.
   const announced = (await registration.getNotifications(options))
     .find((shown) => !shown.silent && (shown.data as CallPush['data'] | null)?.sequence === data.sequence);
   const ringing = { ...options, requireInteraction: true, renotify: !announced, vibrate: [600, 300, 600, 300, 600] };
-  await registration.showNotification(announced?.title ?? texts.call, ringing);
+  await replaceNotification(registration, announced?.title ?? texts.call, ringing);
 }

@@ -11,22 +11,24 @@ import { runAction, useMessaging } from '../context';
 import type { Messaging } from '../context';
 import { showDialog } from '../dialogs';
 import { saveFile } from '../saving';
-import { disablePush, enablePush, isSubscribed, supportsPush } from '../pushsetup';
+import { disablePush, enablePush, isSubscribed, needsInstallForPush, supportsPush } from '../pushsetup';
 
 export function OptionsMenu(): VNode | null {
   const messaging = useMessaging();
   const exportEntry: MenuEntry = { label: m('export'), action: 'export', glyph: 'download', run: () => showDialog(messaging, <ExportDialog />) };
+  const offersPush = supportsPush() || needsInstallForPush();
   const listEntries = (): MenuEntry[] => [
-    ...supportsPush() ? [createPushEntry(messaging)] : [],
+    ...offersPush ? [createPushEntry(messaging)] : [],
     ...mayExport() ? [exportEntry] : [],
   ];
-  return supportsPush() || mayExport() ? <MenuButton label={m('options')} action="options" entries={listEntries} /> : null;
+  return offersPush || mayExport() ? <MenuButton label={m('options')} action="options" entries={listEntries} /> : null;
 }
 
 function createPushEntry(messaging: Messaging): MenuEntry {
   const { app, client, changes } = messaging;
   const on = isSubscribed(client);
   const togglePush = async (): Promise<void> => {
+    if (needsInstallForPush()) return app.notice(m('pushInstall'), 'warn');
     await (on ? disablePush(client) : enablePush(client));
     app.notice(m(on ? 'pushDisabled' : 'pushEnabled'));
   };

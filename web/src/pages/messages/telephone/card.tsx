@@ -52,6 +52,7 @@ export function CallCard({ line, call }: Props): VNode {
       {!isOver && !call.hasRoom && <p class="help warn" role="alert">{outageText('emergencyFallback')}</p>}
       {!isOver && !isCollapsed && <CallControls line={line} call={call} />}
       {!isOver && session.own.microphone.problem && <p class="help warn" role="alert">{d('cause.microphone')}</p>}
+      {!isOver && session.own.microphone.on && session.own.microphone.interrupted && <p class="help warn" role="alert">{t('device.interrupted.microphone')}</p>}
       {!isOver && session.soundBlocked && <p class="help warn" role="alert">{d('soundBlocked')}</p>}
       {!isOver && call.hasRoom && !offersFallback && <ConsentDialog app={{ room: call.connection.room, leave: () => call.end() }} state={session} />}
     </section>

@@ -9,6 +9,7 @@ import { Publishing } from '../../../lib/meeting/publishing';
 import { Room, untold } from '../../../lib/meeting/room';
 import { initialState, reduce } from '../../../lib/meeting/state';
 import type { Action, State } from '../../../lib/meeting/state';
+import { listenForReturn } from '../../../lib/pageevents';
 import { createStore } from '../../../lib/store';
 import type { Store } from '../../../lib/store';
 import { confirmUnload } from '../../../lib/unload';
@@ -58,6 +59,7 @@ export class Connection {
     const { signal } = this.closing;
     signal.addEventListener('abort', this.store.subscribe((current) => this.checkState(current)));
     addEventListener('online', () => this.room.networkChanged(), { signal });
+    listenForReturn(() => this.room.checkConnection(), signal);
     addEventListener('beforeunload', confirmUnload, { signal });
     addEventListener('pagehide', () => hooks.ended({ reason: '' }), { signal });
     addEventListener('click', () => this.sinks.resume(), { signal });

@@ -48,6 +48,7 @@ export class EmergencyStream {
     addEventListener('pagehide', () => hooks.ended({ reason: '' }), { signal });
     addEventListener('click', () => this.resumeAudio(), { signal });
     this.context.addEventListener('statechange', () => this.resumeAudio(), { signal });
+    this.media.onStall = () => this.reopenMicrophone();
     this.expectMessage(setupTimeoutMs);
     this.watchStep(this.openAudio().then(() => this.openSocket(pass, number)));
   }
@@ -78,6 +79,11 @@ export class EmergencyStream {
     this.microphone?.disconnect();
     this.microphone = this.context.createMediaStreamSource(new MediaStream([track]));
     this.microphone.connect(this.filter);
+  }
+
+  /** The system may still hold the microphone, which must not end the call. */
+  private reopenMicrophone(): void {
+    if (!this.closing.signal.aborted) this.openMicrophone().catch(() => setTimeout(() => this.reopenMicrophone(), 1000));
   }
 
   private async openAudio(): Promise<void> {

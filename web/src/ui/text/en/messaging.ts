@@ -163,6 +163,7 @@ export default {
   options: 'More options',
   pushEnable: 'Turn on push notifications',
   pushDisable: 'Turn off push notifications',
+  pushInstall: 'To get notifications, tap Share, then Add to Home Screen, and open the app from there.',
   pushEnabled: 'This device will be notified even when the page is closed.',
   pushDisabled: 'Push notifications are off on this device.',
   export: 'Export my messages',

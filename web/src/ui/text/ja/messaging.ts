@@ -165,6 +165,7 @@ export default {
   options: 'その他の操作',
   pushEnable: 'プッシュ通知をオンにする',
   pushDisable: 'プッシュ通知をオフにする',
+  pushInstall: '通知を受け取るには、「共有」から「ホーム画面に追加」を選び、ホーム画面からアプリを開いてください。',
   pushEnabled: 'ページを閉じていても、このデバイスに通知が届きます。',
   pushDisabled: 'このデバイスのプッシュ通知をオフにしました。',
   export: 'メッセージをエクスポート',

@@ -34,6 +34,8 @@ export default {
   'consent.pre.asks': 'You will be asked before anything is sent.',
   'consent.pre.unknown': 'Encryption status unavailable',
   'consent.pre.unknown.help': 'You will be asked before anything is sent without end-to-end encryption.',
+  'consent.pre.frames': 'This browser cannot send or play encrypted video',
+  'consent.pre.frames.hint': 'Update it or use another browser.',
   'consent.pre.browser': 'Your browser does not support it. While you take part, it is off for all participants.',
   'consent.pre.browser.refused': 'This browser cannot join while the meeting has an encrypted viewer link or recording.',
   'consent.pre.client': 'A participant is using an app that does not support it.',

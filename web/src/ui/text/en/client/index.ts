@@ -97,6 +97,9 @@ export default {
   'device.kept.camera': 'The selected camera could not be opened. Still using the current camera.',
   'device.kept.speaker': 'The selected speaker could not be opened. Still using the current speaker.',
   'device.replaced.microphone': 'The microphone was disconnected. Using another microphone.',
+  'device.interrupted.microphone': 'Your device has paused the microphone.',
+  'device.interrupted.camera': 'Your device has paused the camera.',
+  'device.resume': 'Resume',
   'device.ended.microphone': 'The microphone was disconnected.',
   'device.ended.camera': 'The camera was disconnected.',
 
@@ -529,6 +532,8 @@ export default {
   'hint.stale_offer': 'Reconnecting automatically.',
   'error.session_gone': 'Your meeting session has expired.',
   'hint.session_gone': 'Rejoin the meeting.',
+  'error.browser_storage': 'The browser’s storage is not available.',
+  'hint.browser_storage': 'Reload the page.',
   'error.internal': 'Something went wrong on the server.',
   'hint.internal': 'Try again. If the problem persists, contact the server administrator.',
   'error.unsupported_codec': 'Your browser does not support this server’s video codecs.',

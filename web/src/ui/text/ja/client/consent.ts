@@ -34,6 +34,8 @@ export default {
   'consent.pre.asks': '送信する前に確認が表示されます。',
   'consent.pre.unknown': '暗号化の状態を確認できません',
   'consent.pre.unknown.help': 'エンドツーエンド暗号化なしで送信する場合は、事前に確認が表示されます。',
+  'consent.pre.frames': 'このブラウザーでは暗号化された映像を送受信できません',
+  'consent.pre.frames.hint': 'ブラウザーを更新するか、別のブラウザーをお使いください。',
   'consent.pre.browser': 'お使いのブラウザーは対応していません。あなたが参加している間は、参加者全員で無効になります。',
   'consent.pre.browser.refused': '暗号化された視聴リンクがある間や暗号化録画の間は、このブラウザーでは参加できません。',
   'consent.pre.client': '未対応のアプリを使用している参加者がいます。',

@@ -98,6 +98,9 @@ export default {
   'device.kept.camera': '選択したカメラを使用できないため、現在のカメラを引き続き使用します。',
   'device.kept.speaker': '選択したスピーカーを使用できないため、現在のスピーカーを引き続き使用します。',
   'device.replaced.microphone': 'マイクの接続が切れたため、別のマイクに切り替えました。',
+  'device.interrupted.microphone': 'デバイス側でマイクが一時停止されています。',
+  'device.interrupted.camera': 'デバイス側でカメラが一時停止されています。',
+  'device.resume': '再開',
   'device.ended.microphone': 'マイクの接続が切れました。',
   'device.ended.camera': 'カメラの接続が切れました。',
 
@@ -530,6 +533,8 @@ export default {
   'hint.stale_offer': '自動的に再接続します。',
   'error.session_gone': '会議のセッションの有効期限が切れました。',
   'hint.session_gone': 'もう一度参加してください。',
+  'error.browser_storage': 'ブラウザーのストレージを利用できません。',
+  'hint.browser_storage': 'ページを再読み込みしてください。',
   'error.internal': 'サーバーでエラーが発生しました。',
   'hint.internal': 'もう一度お試しください。解決しない場合は、サーバーの管理者にお問い合わせください。',
   'error.unsupported_codec': 'お使いのブラウザーは、このサーバーの映像コーデックに対応していません。',

@@ -1,0 +1,29 @@
+// Reads from MDN's compatibility data which features a browser at the floor lacks.
+
+import { createRequire } from 'node:module';
+import type { CompatData, Identifier } from '@mdn/browser-compat-data';
+import { browserFloor } from './versions.ts';
+
+const data = createRequire(import.meta.url)('@mdn/browser-compat-data') as CompatData;
+
+function isMissing({ __compat: compat }: Identifier): boolean {
+  return !!compat && Object.entries(browserFloor).some(([browser, floor]) =>
+    ![compat.support[browser as keyof typeof browserFloor] ?? []].flat().some((support) =>
+      !support.flags && !support.prefix && !support.alternative_name
+      && parseFloat(String(support.version_added).replace('≤', '')) <= floor
+      && !(parseFloat(String(support.version_removed)) <= floor)));
+}
+
+function* listMissing(parent: Identifier, prefix: string): Generator<string> {
+  for (const name of Object.keys(parent).filter((key) => key !== '__compat')) {
+    if (name.endsWith('_parameter') && parent[name]!.__compat?.status?.standard_track === false) continue; // the types refuse these
+    if (isMissing(parent[name]!)) yield prefix + name;
+    else yield* listMissing(parent[name]!, `${prefix}${name}.`);
+  }
+}
+
+/** Paths such as `Navigator.setAppBadge`. The parts of a missing feature are not listed. */
+export const missingApis: readonly string[] = [...listMissing(data.api, ''), ...listMissing(data.javascript['builtins']!, '')];
+
+/** Paths such as `css.properties.field-sizing`. */
+export const missingStyles: ReadonlySet<string> = new Set(listMissing(data.css, 'css.'));
