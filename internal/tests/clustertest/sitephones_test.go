@@ -133,12 +133,17 @@ func (s *phoneSite) awaitCDRs(number string, count int) {
 
 func TestEmergencyCallAfterStartWithoutDatabase(t *testing.T) {
 	s := startPhoneSite(t, 0, false)
+	ordinary := s.newStation("127.0.0.77", publicNumber)
+	s.ctl("sip trunks set ordinary networks=127.0.0.77/32")
 	lobby := s.addPhone("lobby", "")
 	s.cutLink()
 	s.restartBranch(lobby)
 	s.carrier.Dial("+12125550100").Await("only emergency calls")
 	s.talkAndHangUp(s.connect(lobby, "911", s.carrier))
 	s.talkAndHangUp(s.connect(s.carrier, "2125550100", lobby))
+	s.restartBranch(lobby)
+	s.talkAndHangUp(s.connect(ordinary, "2125550100", lobby))
+	ordinary.Dial("2125550199").Await("only emergency calls")
 	lobby.Dial(publicNumber).Await("only emergency calls")
 	offset := len(s.branch.Log())
 	must.Succeed(t, s.cluster.Heal())

@@ -89,7 +89,7 @@ func TestOutsideCallsOfOffice(t *testing.T) {
 	checkContains(t, dial(desk, "988"), "INVITE sip:988@")
 	c.ctl("sip calling set phonesDialOut=true emergencyTrunks=carrier emergencyCallback="+dialInNumber, ".")
 
-	for _, invite := range []string{dial(desk, outsideNumber, "Privacy: id"), dial(desk, "*67"+outsideNumber), dial(desk, "*67988")} {
+	for _, invite := range []string{dial(desk, outsideNumber, "Privacy: id"), dial(desk, "*67"+outsideNumber), dial(desk, "*67988"), dial(desk, "*673122530000")} {
 		checkContains(t, invite, `From: "Anonymous" <sip:anonymous@anonymous.invalid>`, "Privacy: id", "P-Asserted-Identity: <sip:"+annNumber)
 		if strings.Count(invite, annNumber) != 1 || strings.Contains(invite, "*67") {
 			t.Errorf("with a withheld number:\n%s", invite)
@@ -114,4 +114,33 @@ func TestOutsideCallsOfOffice(t *testing.T) {
 	hotline.Press("1") // ends its tone
 	hotline.SetDirection("inactive")
 	awaitTone(t, caller.Heard(), holdTone)
+}
+
+func TestCallerIDOfTransfersAndEmergencyCalls(t *testing.T) {
+	c := startCompany(t)
+	c.SIP = c.AddGateway(t, "").SIP
+	carrier, desk := c.addCarrier(), c.addPhone("desk", c.addUser("ann", "201 number="+annNumber))
+	c.ctl("sip calling set phonesDialOut=true emergencyTrunks=carrier emergencyCallback="+dialInNumber, ".")
+	for _, headers := range [][]string{{referTo(outsideNumber), "Privacy: id"}, {"Refer-To: <sip:" + outsideNumber + "@127.0.0.1?privacy=id%3Bcritical>"}} {
+		caller, transferor := c.connect(carrier, "201", desk)
+		transferor.Request(202, "REFER", "", headers...)
+		checkInvite(t, carrier.AwaitCall().Respond(200), "Privacy: id")
+		transferor.Await("BYE sip")
+		caller.Request(200, "BYE", "")
+	}
+
+	dial := func(target string) string {
+		caller, callee := c.connect(desk, target, carrier)
+		caller.Request(200, "BYE", "")
+		return string(callee.Invite.Marshal())
+	}
+	c.ctl("sip trunks set carrier headers=Privacy:id fromUser=acme dialPrefix=*67", ".")
+	for _, target := range []string{"911", "*82911", "9*67911", "1911"} {
+		invite := dial(target)
+		if checkContains(t, invite, "INVITE sip:911@", "From: <sip:acme@", "P-Asserted-Identity: <sip:"+annNumber); strings.Contains(invite, "Privacy") {
+			t.Errorf("the number is withheld:\n%s", invite)
+		}
+	}
+	checkContains(t, dial(outsideNumber), "INVITE sip:*67", "Privacy: id")
+	c.talkAndHangUp(c.connect(desk, "1911", c.addPhone("lab", c.addUser("bob", "1911"))))
 }

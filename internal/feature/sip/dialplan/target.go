@@ -128,9 +128,9 @@ func ParseExtension(input, region string) (string, error) {
 
 // ParseEmergency returns the emergency number that was dialed: 112, 911, one of the region or an extra
 // one. It may follow 0, 9, another prefix for outside lines, or the country code that some softphones add,
-// and a prefix that withholds the caller ID.
+// and a prefix that withholds or shows the caller ID.
 func ParseEmergency(input, region, outsidePrefix string, extra []string) (string, bool) {
-	input, _ = CutPrivacyPrefix(input, region, outsidePrefix)
+	input = cutCallerIDCode(input, outsidePrefix)
 	digits, international, ok := extractDigits(TrimTerminator(input))
 	if !ok {
 		return "", false
@@ -147,6 +147,25 @@ func ParseEmergency(input, region, outsidePrefix string, extra []string) (string
 	return "", false
 }
 
+// IsLongDistance911 reports whether 911 was dialed after North America's national prefix.
+func IsLongDistance911(input, region, outsidePrefix string) bool {
+	outside, found := strings.CutSuffix(TrimTerminator(cutCallerIDCode(input, outsidePrefix)), "1911")
+	home := findPlan(region)
+	return found && home != nil && home.callingCode == "1" && slices.Contains(listOutsidePrefixes(outsidePrefix), outside)
+}
+
+// listOutsidePrefixes includes those that a caller in an emergency may dial out of habit.
+func listOutsidePrefixes(configured string) []string { return []string{"", configured, "0", "9"} }
+
+func cutCallerIDCode(input, outsidePrefix string) string {
+	for _, code := range callerIDCodes {
+		if outside, rest, found := strings.Cut(input, code); found && slices.Contains(listOutsidePrefixes(outsidePrefix), outside) {
+			return outside + rest
+		}
+	}
+	return input
+}
+
 // FormatEmergencyPattern returns a regular expression, in the syntax of both Go and JavaScript, for the
 // numbers without punctuation that ParseEmergency accepts.
 func FormatEmergencyPattern(region, outsidePrefix string, extra []string) string {
@@ -154,17 +173,21 @@ func FormatEmergencyPattern(region, outsidePrefix string, extra []string) string
 	if home := findPlan(region); home != nil && !home.patterns().emergency.MatchString("") {
 		numbers = append(numbers, strings.Trim(home.patterns().emergency.String(), "^$"))
 	}
-	privacy := "(?:" + strings.ReplaceAll(strings.Join(privacyCodes, "|"), "*", `\*`) + ")"
-	prefixes = append(prefixes, outsidePrefix+privacy)
+	privacy := "(?:" + strings.ReplaceAll(strings.Join(callerIDCodes, "|"), "*", `\*`) + ")"
+	prefixes = append(prefixes, "(?:"+outsidePrefix+"|0|9)"+privacy)
 	return "^" + privacy + "?(?:" + strings.ReplaceAll(strings.Join(prefixes, "|"), "+", `\+`) + ")(?:" + strings.Join(numbers, "|") + ")#?$"
 }
 
 // listEmergencyForms returns what may precede an emergency number, and the numbers besides libphonenumber's.
 func listEmergencyForms(region, outsidePrefix string, extra []string) (prefixes, numbers []string) {
-	prefixes, numbers = []string{"", outsidePrefix, "0", "9"}, append([]string{"112", "911"}, extra...)
+	prefixes, numbers = listOutsidePrefixes(outsidePrefix), append([]string{"112", "911"}, extra...)
 	if region == "JP" {
-		numbers = append(numbers, "118")                                                    // the coast guard
-		prefixes = append(prefixes, "184", "186", outsidePrefix+"184", outsidePrefix+"186") // withhold or send the caller ID
+		numbers = append(numbers, "118") // the coast guard
+		for _, outside := range listOutsidePrefixes(outsidePrefix) {
+			for _, code := range japanCallerIDCodes {
+				prefixes = append(prefixes, outside+code, code+outside)
+			}
+		}
 	}
 	if home := findPlan(region); home != nil {
 		prefixes = append(prefixes, "+"+home.callingCode)

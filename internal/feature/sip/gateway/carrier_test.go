@@ -64,3 +64,23 @@ func TestWithheldCallerID(t *testing.T) {
 		}
 	}
 }
+
+func TestEmergencyCallerID(t *testing.T) {
+	const number = "+12125550201"
+	for _, tt := range []struct{ fromUser, fromDomain, header, want string }{
+		{"", "", "privacy: id", number + "@ []"},
+		{"Anonymous", "anonymous.invalid", "P-Asserted-Identity: <sip:anonymous@x>", number + "@ []"},
+		{"", "", "Remote-Party-ID: <sip:1@x>;Privacy=full;screen=yes", number + "@ [{Remote-Party-ID <sip:1@x>;privacy=off;screen=yes}]"},
+		{"acme", "x", "X-Token: 1", "acme@x [{X-Token 1} {P-Asserted-Identity <sip:" + number + "@x>}]"},
+		{"acme", "x", "P-Asserted-Identity: <sip:acme@x>", "acme@x [{P-Asserted-Identity <sip:acme@x>} {P-Preferred-Identity <sip:" + number + "@x>}]"},
+	} {
+		stored := store.Trunk{Address: "carrier.test"}
+		stored.FromUser, stored.FromDomain, stored.Headers = tt.fromUser, tt.fromDomain, []string{tt.header}
+		trunk := removePrivacySettings(stored, "US")
+		options := newTrunkSet(new(store.Snapshot), nil, nil).newDialOptions(trunk, "911", number)
+		ensureCallerID(&options, trunk, number)
+		if got := fmt.Sprint(options.From.User, "@", options.From.Host, " ", options.Headers); got != tt.want || stored.Headers[0] != tt.header {
+			t.Errorf("%+v: got %s, and stored %v", tt, got, stored.Headers)
+		}
+	}
+}

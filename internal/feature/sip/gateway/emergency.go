@@ -26,7 +26,8 @@ func (d *dialing) callEmergency(number string) (endpoint, *dialFailure) {
 	out := d.newOutsideLeg(number)
 	out.record.Emergency, out.timeout = true, emergencyRingTimeout
 	out.number = cmp.Or(out.number, d.settings.Calling.EmergencyCallback)
-	g.board.emergencyCallers.remember(out.number, callee{id: d.from, account: d.party.account})
+	callers := &g.cfg.Store.Fallback.EmergencyCallers
+	callers.Add(out.number, store.EmergencyCaller{Number: d.from.Number, Name: d.from.Name, User: d.from.User, Account: d.party.account, At: time.Now()})
 
 	g.counters.emergencies.Add(1)
 	g.log.Warn("sip: emergency call", "call", d.linkedID, "number", number, "account", d.party.account, "user", d.party.user, "routed", len(trunks) > 0)
@@ -37,13 +38,19 @@ func (d *dialing) callEmergency(number string) (endpoint, *dialFailure) {
 	g.cfg.Link.Report(phonelink.Event{Type: phonelink.EventEmergencyCall, Data: data})
 
 	leg, failure := d.runBranch(d.ctx, out, func() (dialog *ua.Call, failure *dialFailure) {
+		g.calls.running.Go(func() { // the call must not wait for the disk
+			if err := callers.Save(); err != nil {
+				g.log.Warn("sip: emergency caller not saved", "error", err)
+			}
+		})
 		failure = failLocally(403, phonelink.NotAllowed, "emergency services cannot be reached: there is no emergency trunk")
 		attempts := g.trunks.sortByHealth(trunks)
 		for i := 0; i < len(attempts); i++ {
-			t := attempts[i]
+			t := removePrivacySettings(attempts[i], cmp.Or(attempts[i].Region, d.settings.Policy.Region))
 			t.MaxCalls = 0
 			_ = g.calls.assignTrunk(out.call, t) // only the limit could refuse it
 			options := out.selectTrunk(t, t.DialPrefix+number)
+			ensureCallerID(&options, t, out.formatCallerID(*out.party.trunk))
 			options.Headers = append(options.Headers, ua.Header{Name: "Priority", Value: "emergency"})
 			if options.Impatient, out.progressTimeout = i < len(attempts)-1, 0; options.Impatient {
 				out.progressTimeout = emergencyProgressTimeout

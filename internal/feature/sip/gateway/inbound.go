@@ -97,7 +97,7 @@ func (in *incoming) serveDigest() {
 	if account.SRTP == store.SRTPRequired {
 		in.party.srtp = rtpleg.SRTPRequired
 	}
-	in.party.user, in.party.withheld = account.User, in.Private
+	in.party.user, in.party.withheld = account.User, in.Private || strings.EqualFold(in.From.Name, "anonymous")
 	in.Target.User = dialplan.TrimTerminator(in.party.applyPrivacyPrefix(in.settings, in.Target.User))
 	if in.EmergencyService != "" {
 		in.Target.User = dialplan.FindEmergencyNumber(in.EmergencyService, in.settings.Policy.Region, in.settings.Calling.EmergencyNumbers)

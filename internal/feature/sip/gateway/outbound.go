@@ -45,10 +45,11 @@ type outgoing struct {
 
 // dialRequest asks for an outgoing call.
 type dialRequest struct {
-	target  string // a number, extension, SIP address or account, as typed
-	user    string // to whom the dial-out policy attributes the call
-	ticket  phonelink.Ticket
-	ringing func()
+	target   string // a number, extension, SIP address or account, as typed
+	user     string // to whom the dial-out policy attributes the call
+	ticket   phonelink.Ticket
+	ringing  func()
+	withheld bool
 	// listenerKey asks for early media, which goes to audio; see phonelink.DialRequest.
 	listenerKey string
 	audio       func(chunk []byte)
@@ -74,7 +75,7 @@ func (g *Gateway) placeCall(ctx context.Context, r dialRequest) *dialFailure {
 	r.target = target
 	c := g.newCall(store.CDR{Direction: store.Outbound, To: r.target, Room: r.ticket.Room, User: r.user})
 	c.party.language = g.cfg.Language
-	out := &outgoing{call: c, settings: g.cfg.Store.Snapshot(), ringing: r.ringing, postDial: postDial}
+	out := &outgoing{call: c, settings: g.cfg.Store.Snapshot(), ringing: r.ringing, postDial: postDial, withheld: r.withheld}
 	if r.listenerKey != "" {
 		var err error
 		if out.early, err = earlymedia.Start(r.listenerKey, g.cfg.Language, r.audio); err != nil {
@@ -276,6 +277,9 @@ func (out *outgoing) sendInvite(options ua.DialOptions) (*ua.Call, *dialFailure)
 			out.search.reportProgress()
 		}
 		if out.search != nil && status == 180 {
+			if !earlyMedia {
+				out.search.early.EndMedia()
+			}
 			out.search.reportRinging()
 		}
 	}

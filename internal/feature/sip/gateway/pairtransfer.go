@@ -57,7 +57,7 @@ func (p *pairing) awaitTransfer() (transferred bool) {
 
 // transfer hands the other party of a leg to a target. After a success the caller ends the leg.
 func (b *switchboard) transfer(c *call, target string) *dialFailure {
-	return b.runTransfer(c, func() {}, func() *search { return b.searchTarget(c, target) })
+	return b.runTransfer(c, func() {}, func() *search { return b.searchTarget(c, target, false) })
 }
 
 // join is transfer to the other party of a second leg, which may still be ringing. It ends that leg.
@@ -69,7 +69,7 @@ func (b *switchboard) join(c, consultation *call) *dialFailure {
 func (b *switchboard) serveReferral(c *call, referral *ua.Referral) {
 	var failure *dialFailure
 	if referral.Replaces == nil {
-		failure = b.runTransfer(c, referral.Accept, func() *search { return b.searchTarget(c, referral.Target.User) })
+		failure = b.runTransfer(c, referral.Accept, func() *search { return b.searchTarget(c, referral.Target.User, referral.Private) })
 	} else if consultation := b.findDialog(*referral.Replaces, c.party.account, c.party.trunkName()); consultation != nil {
 		failure = b.runAttended(c, consultation, referral.Accept)
 	} else {
@@ -160,8 +160,9 @@ func (b *switchboard) newTransferDialing(c *call) *dialing {
 }
 
 // searchTarget starts the call of a blind transfer.
-func (b *switchboard) searchTarget(c *call, target string) *search {
+func (b *switchboard) searchTarget(c *call, target string, withheld bool) *search {
 	d := b.newTransferDialing(c)
+	d.party.withheld = d.party.withheld || withheld
 	d.start(func() (endpoint, *dialFailure) { return d.findTransferTarget(dialplan.TrimTerminator(target)) })
 	return d.search
 }

@@ -24,8 +24,6 @@ type switchboard struct {
 	// ringWeb is the branch for a user's web clients, or nil.
 	ringWeb func(ctx context.Context, ring phoneline.Ring, ringing func()) (*call, *dialFailure)
 
-	emergencyCallers emergencyCallers
-
 	mu      sync.Mutex
 	ringing map[string]int // unanswered calls by extension or account
 }

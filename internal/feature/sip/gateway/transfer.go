@@ -88,8 +88,10 @@ func (c *call) followReferral(referral *ua.Referral) {
 		c.g.board.serveReferral(c, referral)
 		return
 	}
-	g, target, live := c.g, dialplan.TrimTerminator(referral.Target.User), c.describe()
+	g, transferor, live := c.g, c.party, c.describe()
 	settings := g.cfg.Store.Snapshot()
+	transferor.withheld = transferor.withheld || referral.Private
+	target := transferor.applyPrivacyPrefix(settings, dialplan.TrimTerminator(referral.Target.User))
 	account, toAccount := findAccount(settings, target)
 	_, toExtension := settings.FindExtension("", target)
 	number, toOutside := parseOutsideNumber(settings, target)
@@ -119,7 +121,7 @@ func (c *call) followReferral(referral *ua.Referral) {
 		}
 		if !errors.Is(err, errors.ErrUnsupported) {
 			status = mapTransferError(err)
-		} else if failure := g.placeCall(ctx, dialRequest{target: target, user: user, ticket: ticket}); failure != nil {
+		} else if failure := g.placeCall(ctx, dialRequest{target: target, user: user, ticket: ticket, withheld: transferor.withheld}); failure != nil {
 			status = failure.status
 		} else {
 			status = 200

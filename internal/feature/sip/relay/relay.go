@@ -81,6 +81,7 @@ type Early struct {
 	mu       sync.Mutex
 	ringback *Tone
 	heard    bool
+	draining bool // audio from before EndMedia may still be queued
 }
 
 // StartRingback notes that the callee rings.
@@ -90,6 +91,13 @@ func (e *Early) StartRingback(language string) {
 	if e.ringback == nil {
 		e.ringback = NewRingback(language)
 	}
+}
+
+// EndMedia notes that the callee has no early media, so that the ringback tone can resume.
+func (e *Early) EndMedia() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.heard, e.draining = false, e.draining || e.heard
 }
 
 // ProcessCallee exchanges a frame with the callee's leg.
@@ -104,7 +112,9 @@ func (e *Early) ProcessCaller(in, out []int16) {
 	e.toCaller.Read(out)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.heard = e.heard || IsAudible(out); !e.heard && e.ringback != nil {
+	audible := IsAudible(out)
+	e.draining = e.draining && audible
+	if e.heard = e.heard || audible && !e.draining; !e.heard && !audible && e.ringback != nil {
 		e.ringback.Fill(out)
 	}
 }

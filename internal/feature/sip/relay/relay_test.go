@@ -59,4 +59,10 @@ func TestEarlyMediaReplacesRingback(t *testing.T) {
 	if got := []bool{before, hears(silence), hears(announcement), hears(silence)}; !slices.Equal(got, []bool{false, true, true, false}) {
 		t.Errorf("audible before ringing, while ringing, in the announcement and after it: %v", got)
 	}
+	e.EndMedia()
+	hears(announcement) // was still queued
+	hears(silence)      // empties the resampler
+	if !hears(silence) {
+		t.Error("no ringback after the end of early media")
+	}
 }

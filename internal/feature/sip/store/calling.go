@@ -39,6 +39,23 @@ type EmergencyCall struct {
 
 // ParseEmergency returns the emergency number that was dialed, without a prefix for outside lines.
 func (s *Snapshot) ParseEmergency(dialed string) (number string, ok bool) {
+	if number, ok = s.parseReservedNumber(dialed); ok || !dialplan.IsLongDistance911(dialed, s.Policy.Region, s.Calling.OutsidePrefix) {
+		return number, ok
+	}
+	// 1911 is not reserved, so an office may use it for something else.
+	dialed, _ = dialplan.CutPrivacyPrefix(dialed, s.Policy.Region, s.Calling.OutsidePrefix)
+	dialed = dialplan.TrimTerminator(dialed)
+	_, isExtension := s.FindExtension("", dialed)
+	_, isAccount := s.FindAccount(dialed)
+	_, isAtPBX := s.FindExtensionTrunks(dialed)
+	if route, routed := s.InboundRoute("", dialed); isExtension || isAccount || isAtPBX || routed && route.Number != "*" {
+		return "", false
+	}
+	return "911", true
+}
+
+// parseReservedNumber accepts the forms of an emergency number that no extension or route may have.
+func (s *Snapshot) parseReservedNumber(dialed string) (number string, ok bool) {
 	return dialplan.ParseEmergency(dialed, s.Policy.Region, s.Calling.OutsidePrefix, s.Calling.EmergencyNumbers)
 }
 
@@ -99,7 +116,7 @@ func (s *Snapshot) checkEmergencyRoute(r Route) error {
 	if len(s.Calling.EmergencyTrunks) == 0 || r.Direction != Inbound || len(r.Trunks) > 0 {
 		return nil
 	}
-	if number, ok := s.ParseEmergency(r.Number); ok {
+	if number, ok := s.parseReservedNumber(r.Number); ok {
 		return conflictf("route %q would dial the emergency number %s", r.Name, number)
 	}
 	return nil

@@ -122,7 +122,7 @@ func (e Extension) checkAccount(a Account) error {
 }
 
 func (e Extension) checkEmergency(settings *Snapshot) error {
-	if number, ok := settings.ParseEmergency(e.Extension); ok {
+	if number, ok := settings.parseReservedNumber(e.Extension); ok {
 		return conflictf("extension %s would dial the emergency number %s", e.Extension, number)
 	}
 	return nil

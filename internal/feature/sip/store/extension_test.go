@@ -49,7 +49,7 @@ func TestNumbersDoNotCollide(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", step.name, step.got, step.want)
 		}
 	}
-	for dialed, want := range map[string]string{"110": "110", "118": "118", "0119": "119", "１１９": "119", "112": "112", "1100": "", "+110": "", "+81110": "110", "184110": "110", "9": "", "": ""} {
+	for dialed, want := range map[string]string{"110": "110", "118": "118", "0119": "119", "１１９": "119", "112": "112", "1100": "", "+110": "", "+81110": "110", "184110": "110", "1848110": "110", "0186119": "119", "1911": "", "9": "", "": ""} {
 		if got, ok := s.Snapshot().ParseEmergency(dialed); got != want || ok != (want != "") {
 			t.Errorf("%q is the emergency number %q, want %q", dialed, got, want)
 		}

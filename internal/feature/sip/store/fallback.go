@@ -45,6 +45,8 @@ type savedRow struct {
 // Fallback detects an outage of a shared database, and keeps the copies of the settings with which a
 // gateway starts during one.
 type Fallback struct {
+	EmergencyCallers EmergencyCallers
+
 	store      *Store
 	dir        string
 	copies     *localcopy.Dir // nil with SQLite
@@ -73,6 +75,7 @@ func newFallback(s *Store, cfg Config) (f *Fallback, err error) {
 	if err == nil && !f.autonomous {
 		err = f.removeCopies(settingsCopy, attemptsCopy)
 	}
+	f.EmergencyCallers.load(f.copies)
 	return f, err
 }
 
@@ -199,7 +202,7 @@ func (f *Fallback) followDatabase(ctx context.Context) error {
 		return s.db.err
 	case s.db.id != s.id:
 		return errors.Join(errors.New("sip store: the local copy is from another database, so the gateway must restart"),
-			f.removeCopies(settingsCopy, emergencyCopy, attemptsCopy))
+			f.removeCopies(settingsCopy, emergencyCopy, attemptsCopy, callersCopy))
 	}
 	for ctx.Err() == nil {
 		if err := f.pollDatabase(ctx); isOutage(err) {
@@ -265,7 +268,7 @@ func (f *Fallback) saveCopies() {
 	for _, r := range f.saved.rows {
 		row := savedRow{r.kind, r.name, r.body, r.secret}
 		all.Rows = append(all.Rows, row)
-		if r.kind != kindRoute && r.kind != kindBlock && (r.kind != kindTrunk || slices.Contains(f.saved.Calling.EmergencyTrunks, r.name)) {
+		if r.kind != kindRoute && r.kind != kindBlock { // a callback can arrive on any trunk
 			emergency.Rows = append(emergency.Rows, row)
 		}
 	}

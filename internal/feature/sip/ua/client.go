@@ -1,11 +1,11 @@
 package ua
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,6 +20,7 @@ const failoverTimeout = 4 * time.Second
 // exchange is a request that is repeated for authentication and failover.
 type exchange struct {
 	destinations []destination
+	watch        serverWatch // adds destinations after a failure
 	auth         Credentials
 	path         Path // learns of a failover
 	impatient    bool // failoverTimeout also applies to the last destination
@@ -43,13 +44,11 @@ type outcome struct {
 func (e exchange) run(ctx context.Context, a *Agent) (outcome, error) {
 	err := error(newLocalError(503, errors.New("no usable next hop")))
 	var unreachable []destination
-	for i, d := range e.destinations {
-		var silenceTimeout time.Duration
-		if i < len(e.destinations)-1 || e.impatient {
-			silenceTimeout = failoverTimeout
-		}
+	queue := e.destinations
+	for i := 0; i < len(queue); i++ {
+		d, listed, hasNext := queue[i], queue, i < len(queue)-1
 		var out outcome
-		out, err = e.tryDestination(ctx, a, d, silenceTimeout)
+		out, err = e.tryDestination(ctx, a, d, func() bool { return hasNext || e.impatient || e.watch.listNew(listed) != nil })
 		if err != nil && ctx.Err() != nil {
 			return outcome{}, ctx.Err()
 		}
@@ -65,13 +64,51 @@ func (e exchange) run(ctx context.Context, a *Agent) (outcome, error) {
 			unreachable = append(unreachable, d)
 		}
 		a.locator.recordFailure(d.addr)
+		if hasNext {
+			queue = slices.Concat(queue[:i+1], e.watch.listNew(queue), queue[i+1:])
+		} else {
+			queue = slices.Concat(queue, e.awaitNewDestinations(ctx, queue))
+		}
 	}
 	return outcome{}, err
 }
 
-func (e exchange) tryDestination(ctx context.Context, a *Agent, d destination, silenceTimeout time.Duration) (outcome, error) {
-	connectCtx, cancel := context.WithTimeout(ctx, cmp.Or(silenceTimeout, connectTimeout))
+// awaitNewDestinations gives DNS a last chance before the request fails.
+func (e exchange) awaitNewDestinations(ctx context.Context, tried []destination) []destination {
+	if e.impatient {
+		return e.watch.awaitNew(ctx, tried, knownNameTimeout)
+	}
+	return e.watch.awaitNew(ctx, tried, newNameTimeout)
+}
+
+// startFailoverTimer returns a context that ends once failoverTimeout has passed and the request has an
+// alternative, which a lookup may supply later.
+func startFailoverTimer(parent context.Context, hasAlternative func() bool) (context.Context, context.CancelFunc) {
+	const pollInterval = 250 * time.Millisecond
+	ctx, cancel := context.WithCancel(parent)
+	var check func()
+	check = func() {
+		if ctx.Err() != nil || hasAlternative() {
+			cancel()
+		} else {
+			time.AfterFunc(pollInterval, check)
+		}
+	}
+	timer := time.AfterFunc(failoverTimeout, check)
+	return ctx, func() {
+		timer.Stop()
+		cancel()
+	}
+}
+
+func (e exchange) tryDestination(ctx context.Context, a *Agent, d destination, hasAlternative func() bool) (outcome, error) {
+	failover, stop := startFailoverTimer(ctx, hasAlternative)
+	connectCtx, cancel := context.WithTimeout(failover, connectTimeout)
 	f, err := a.transports.connect(connectCtx, d)
+	if err != nil && failover.Err() != nil {
+		err = fmt.Errorf("connect to %s: %w", d.addr, context.DeadlineExceeded)
+	}
+	stop()
 	cancel()
 	if err != nil {
 		return outcome{}, newLocalError(503, err)
@@ -87,7 +124,9 @@ func (e exchange) tryDestination(ctx context.Context, a *Agent, d destination, s
 		if err != nil {
 			return outcome{}, newLocalError(503, err)
 		}
-		res, err := e.awaitFinalResponse(ctx, tx, silenceTimeout)
+		failover, stop := startFailoverTimer(ctx, hasAlternative)
+		res, err := e.awaitFinalResponse(ctx, tx, failover.Done())
+		stop()
 		switch {
 		case err != nil:
 			e.abandon(a, tx, context.Cause(ctx))
@@ -101,9 +140,9 @@ func (e exchange) tryDestination(ctx context.Context, a *Agent, d destination, s
 	return outcome{}, ctx.Err()
 }
 
-func (e exchange) awaitFinalResponse(ctx context.Context, tx *clientTx, silenceTimeout time.Duration) (*sipmsg.Message, error) {
+func (e exchange) awaitFinalResponse(ctx context.Context, tx *clientTx, failover <-chan struct{}) (*sipmsg.Message, error) {
 	for {
-		res, err := tx.receive(ctx, silenceTimeout)
+		res, err := tx.receive(ctx, failover)
 		if err != nil || res.Status >= 200 {
 			return res, err
 		}
@@ -114,12 +153,12 @@ func (e exchange) awaitFinalResponse(ctx context.Context, tx *clientTx, silenceT
 }
 
 // receive returns the next response. Until the first one, it also fails when the connection closes
-// or after silenceTimeout, unless that is 0.
-func (tx *clientTx) receive(ctx context.Context, silenceTimeout time.Duration) (*sipmsg.Message, error) {
+// or failover is closed.
+func (tx *clientTx) receive(ctx context.Context, failover <-chan struct{}) (*sipmsg.Message, error) {
 	var silent <-chan time.Time
 	var closed <-chan struct{}
-	if !tx.proceeding && silenceTimeout > 0 {
-		silent = time.After(silenceTimeout)
+	if tx.proceeding {
+		failover = nil
 	}
 	if !tx.proceeding && tx.flow.stream != nil {
 		closed = tx.flow.stream.ctx.Done()
@@ -134,6 +173,8 @@ func (tx *clientTx) receive(ctx context.Context, silenceTimeout time.Duration) (
 			// A response that preceded the end of the stream may still be on its way here.
 			closed, silent = nil, time.After(sip.T1)
 			failure = newLocalError(503, fmt.Errorf("connection to %s: %w", tx.flow.Addr, net.ErrClosed))
+		case <-failover:
+			return nil, failure
 		case <-silent:
 			return nil, failure
 		case <-tx.fsm.Done():
@@ -160,7 +201,7 @@ func (e exchange) cancelInvite(a *Agent, tx *clientTx, cause error) {
 			canceled = true
 			a.spawn(func() { sendCancel(a, tx, cause) })
 		}
-		res, err := tx.receive(ctx, 0)
+		res, err := tx.receive(ctx, nil)
 		switch {
 		case err != nil:
 			tx.fsm.Terminate()
@@ -180,7 +221,7 @@ func sendCancel(a *Agent, invite *clientTx, cause error) {
 	req.Add("CSeq", formatCSeq(invite.req.CSeq, "CANCEL"))
 	addCancelReason(req, cause)
 	if tx, err := a.transactions.startClient(invite.flow, req); err == nil {
-		_, _ = exchange{}.awaitFinalResponse(a.ctx, tx, 0)
+		_, _ = exchange{}.awaitFinalResponse(a.ctx, tx, nil)
 		tx.fsm.Terminate()
 	}
 }

@@ -58,6 +58,7 @@ type dialer struct {
 	peer       Peer   // the destination of offer
 	offer      []byte // nil before the first attempt
 	progressed bool   // the callee may have rung
+	ringing    bool   // a dialog has sent 180
 }
 
 // Dial places a call and waits for the answer, trying each destination of the next hop in turn
@@ -82,10 +83,20 @@ func (a *Agent) Dial(ctx context.Context, opts DialOptions) (*Call, error) {
 	c.start()
 	e := exchange{destinations: destinations, auth: opts.Auth, path: opts.Path, build: d.buildInvite, provisional: d.handleProvisional, unwanted: d.refuseAnswers}
 	e.impatient = opts.Impatient
+	if opts.Allow == nil && opts.Binding == nil {
+		e.watch = opts.Path.watchServers(&a.locator, opts.URI)
+	}
 	out, err := e.run(ctx, a)
+	// A server that the carrier has retired may still run, and no longer know the caller.
+	if slices.Contains(unregisteredStatuses, statusOf(err)) && !d.progressed && registered == nil {
+		if moved := e.watch.awaitNew(ctx, destinations, knownNameTimeout); moved != nil && !slices.ContainsFunc(moved, func(m destination) bool { return m.addr == d.peer.Addr }) {
+			e.destinations = moved
+			out, err = e.run(ctx, a)
+		}
+	}
 	if slices.Contains(unregisteredStatuses, statusOf(err)) && !d.progressed && opts.Path.awaitMove(ctx, registered) {
 		if moved, servers, _ := a.prepareDial(ctx, opts); len(servers) > 0 {
-			d.initial.RouteSet, e.destinations = moved.RouteSet, servers[:1]
+			d.initial.RouteSet, e.destinations, e.watch = moved.RouteSet, servers[:1], serverWatch{}
 			out, err = e.run(ctx, a)
 		}
 	}
@@ -186,14 +197,20 @@ func (d *dialer) buildInvite(f flow) (*sipmsg.Message, error) {
 
 func (d *dialer) handleProvisional(tx *clientTx, res *sipmsg.Message) {
 	d.progressed = true
-	if progress, earlyMedia := d.call.forks.applyProvisional(tx, res); progress && d.opts.Progress != nil {
+	progress, earlyMedia := d.call.forks.applyProvisional(tx, res)
+	d.ringing = d.ringing || progress && res.Status == 180
+	switch {
+	case d.opts.Progress == nil:
+	case progress:
 		d.opts.Progress(res.Status, earlyMedia)
+	case res.Status == 199 && d.ringing && !earlyMedia: // local ringback resumes (RFC 3960 §3.2)
+		d.opts.Progress(180, false)
 	}
 }
 
 func (d *dialer) confirmDialog(out outcome) error {
 	c := d.call
-	err := c.forks.confirmFork(out)
+	diverged, err := c.forks.confirmFork(out)
 	state, f := c.dialog.snapshot()
 	// The handler is in place before the ACK, which the 2xx of another fork may follow at once.
 	sendFirstACK := sync.OnceValue(func() func() { return c.dialog.sendACK(state, f, out.tx) })
@@ -201,6 +218,9 @@ func (d *dialer) confirmDialog(out outcome) error {
 	sendFirstACK()
 	if err != nil {
 		c.finish(endBadAnswer, true)
+	} else if diverged {
+		c.agent.stats.changedAnswers.Add(1)
+		c.agent.spawn(c.offers.renegotiateSession)
 	}
 	return err
 }

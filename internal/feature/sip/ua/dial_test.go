@@ -243,3 +243,40 @@ func TestMonitor(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestChangedAnswerCausesNewOffer(t *testing.T) {
+	for final, changed := range map[string]uint64{"o=2\r\na=sendonly": 0, "o=2\r\na=sendrecv": 1} {
+		const to = "To: <sip:carrier.test>;tag=a"
+		d := startDialing(t, Credentials{})
+		invite := d.expect("INVITE")
+		d.reply(invite, 183, to, "Require: 100rel", "RSeq: 1", "sdp: o=1\r\na=sendonly")
+		d.reply(d.expect("PRACK"), 200)
+		d.reply(invite, 200, to, "sdp: "+final)
+		d.expect("ACK")
+		wantStatus(t, await(t, d.result), 0)
+		if changed > 0 { // the call survives a refusal
+			d.reply(d.expect("INVITE"), 488)
+			d.expect("ACK")
+		}
+		hungUp := hangUpInBackground(t, d.call)
+		d.reply(d.expect("BYE"), 200)
+		wantStatus(t, await(t, hungUp), 0)
+		if got := d.call.agent.Stats().ChangedAnswers; got != changed {
+			t.Errorf("%q: counted %d changed answers", final, got)
+		}
+	}
+}
+
+func TestRingingResumesAfterEarlyMediaEnds(t *testing.T) {
+	const first, second = "To: <sip:carrier.test>;tag=a", "To: <sip:carrier.test>;tag=b"
+	d := startDialing(t, Credentials{})
+	invite := d.expect("INVITE")
+	d.reply(invite, 183, first, "sdp: answer")
+	await(t, d.progress)
+	d.reply(invite, 180, second)
+	await(t, d.progress)
+	d.reply(invite, 199, first)
+	if got := await(t, d.progress); got != "180 false" {
+		t.Errorf("got the progress %s", got)
+	}
+}

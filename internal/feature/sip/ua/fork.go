@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -29,6 +30,8 @@ type fork struct {
 	nextRSeq int    // 0 before the first reliable response
 	answer   []byte // the last one accepted
 	settled  bool   // a reliable response has carried the answer
+	current  []byte // answer, or the offer of a later UPDATE
+	diverged bool   // the latest SDP was ignored, and describes another session
 	refusal  error  // why that answer is unusable
 	ended    bool
 	hungUp   bool // the peer has sent BYE
@@ -83,7 +86,7 @@ func (s *forkSet) applyProvisional(tx *clientTx, res *sipmsg.Message) (progress,
 	// Retransmitted and reordered responses are ignored (RFC 3262 §4).
 	if f == nil || f.ended || reliable && f.nextRSeq != 0 && rseq != f.nextRSeq {
 		s.call.agent.stats.ignored.Add(1)
-		return false, false
+		return false, s.selectEarlyMedia()
 	}
 	f.update(func(state *DialogState) { state.applyResponse(res) })
 	if answer, _ := findSDP(res); answer != nil && res.Status != 199 {
@@ -102,6 +105,9 @@ func (s *forkSet) applyProvisional(tx *clientTx, res *sipmsg.Message) (progress,
 // preview, and SDP after it is ignored (RFC 3261 §13.2.1, RFC 6337 §3.1.1).
 func (s *forkSet) applyAnswer(f *fork, answer []byte, reliable bool) {
 	if f.settled {
+		if answer != nil {
+			f.diverged = !bytes.Equal(answer, f.answer) && !slices.Equal(listSessionLines(answer), listSessionLines(f.current))
+		}
 		return
 	}
 	if f.settled = reliable; f.answer != nil && (answer == nil || bytes.Equal(answer, f.answer)) {
@@ -109,13 +115,19 @@ func (s *forkSet) applyAnswer(f *fork, answer []byte, reliable bool) {
 	}
 	s.call.offers.selectFork(f.id, false)
 	if err := s.call.offers.accept(answer); err == nil {
-		f.answer = answer
+		f.answer, f.current = answer, answer
 		s.moveToEnd(f)
 	} else if a := s.call.agent; reliable { // a preview may decline early media
 		f.refusal = &StatusError{Status: 488, Phrase: sipmsg.StatusText(488), Cause: causeIncompatible, Err: err}
 		a.stats.refused.Add(1)
 		a.log.write(logLevel, "SDP answer refused", "source", f.invite.flow.Addr, "reason", limitText(err.Error()), "call_id", s.initial.CallID)
 	}
+}
+
+// listSessionLines leaves out the origin, whose version some peers increment in every message.
+func listSessionLines(sdp []byte) []string {
+	lines := strings.FieldsFunc(string(sdp), func(r rune) bool { return r == '\r' || r == '\n' })
+	return slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, "o=") })
 }
 
 func (s *forkSet) moveToEnd(f *fork) {
@@ -150,7 +162,7 @@ func (f *fork) sendPRACK(rseq int, release bool) {
 }
 
 // confirmFork makes the dialog of a 2xx response the call's. An error means that it has no usable answer.
-func (s *forkSet) confirmFork(out outcome) error {
+func (s *forkSet) confirmFork(out outcome) (diverged bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c, tag := s.call, out.res.To.Tag()
@@ -175,7 +187,7 @@ func (s *forkSet) confirmFork(out outcome) error {
 	c.offers.complete()
 	s.confirmed = true
 	notify(s.changed)
-	return f.refusal
+	return f.diverged && !f.hungUp, f.refusal
 }
 
 // releaseFork acknowledges an unwanted 2xx response and sends BYE. It returns a function that repeats
@@ -288,6 +300,7 @@ func (s *forkSet) handleUpdate(f *fork, tx *serverTx) {
 			return
 		}
 		s.moveToEnd(f)
+		f.current, f.diverged = offer, false
 		res.SetBody(sdpType, answer)
 	}
 	f.update(func(state *DialogState) { state.refreshTarget(tx.req) })

@@ -210,14 +210,32 @@ func playForkingCarrier(t *testing.T, engine *rtpleg.Engine, seed int) {
 		}
 	}
 	lines := []string{winner.to}
+	var changed uint64
 	if choice := c.random.IntN(3); choice == 0 || winner.media == nil {
 		lines = append(lines, c.describeMedia(winner))
 	} else if choice == 1 && winner.settled {
-		lines = append(lines, "sdp: v=0") // must be ignored
+		t.Log("the 200 changes the answer")
+		if c.config.SRTP == rtpleg.SRTPDTLS { // an unfinished handshake would take the next endpoint's ClientHello
+			must.WaitFor(t, "the keys of early media", func() bool { return winner.media.Stats().SRTPProfile != "" })
+		}
+		losers = append(losers, &carrierFork{to: "the early media", media: winner.media})
+		if c.config.SRTP == rtpleg.SRTPOptional && winner.media.Stats().KeyExchange == "sdes" {
+			c.config.SRTP = rtpleg.SRTPRequired // a call cannot drop its encryption
+		}
+		winner.media, changed = nil, 1
+		lines = append(lines, c.describeMedia(winner))
 	}
 	c.reply(c.invite, 200, lines...)
 	wantHeader(t, c.expect("ACK"), "To", strings.TrimPrefix(winner.to, "To: "))
 	wantStatus(t, await(t, dialed), 0)
+	if changed > 0 {
+		offer := c.expectInDialog(winner, "INVITE")
+		c.reply(offer, 200, "sdp: "+string(must.Get(winner.media.Answer(offer.Body))(t)))
+		c.expect("ACK")
+	}
+	if got := a.Stats().ChangedAnswers; got != changed {
+		t.Errorf("counted %d changed answers, want %d", got, changed)
+	}
 	if late := losers[0]; c.random.IntN(2) == 0 {
 		c.reply(c.invite, 200, late.to, c.describeMedia(late))
 		c.expect("ACK")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"sync"
 	"time"
@@ -144,8 +145,20 @@ func (o *offerAnswer) handleACK(ack *sipmsg.Message) {
 	}
 }
 
-// sendReinvite sends an offer, and repeats it after glare (RFC 3261 §14.1) or 422.
-func (o *offerAnswer) sendReinvite() error {
+// renegotiateSession recovers from SDP that had to be ignored: the callee can repeat it as the answer to a
+// new offer. That offer has all codecs, because the callee may have changed to another one.
+func (o *offerAnswer) renegotiateSession() {
+	c := o.call
+	c.agent.log.write(logLevel, "the callee changed its SDP answer, sending a new offer", "source", c.Peer().Addr, "call_id", c.State().CallID)
+	if err := o.sendOffer(o.describeForPeer); err != nil && c.ctx.Err() == nil {
+		c.agent.log.write(slog.LevelWarn, "new SDP offer failed, the call may have no audio", "reason", limitText(err.Error()), "call_id", c.State().CallID)
+	}
+}
+
+func (o *offerAnswer) sendReinvite() error { return o.sendOffer(o.describe) }
+
+// sendOffer sends a re-INVITE, and repeats it after glare (RFC 3261 §14.1) or 422.
+func (o *offerAnswer) sendOffer(describe func([]byte) ([]byte, error)) error {
 	const maxAttempts = 5
 	c := o.call
 	for attempt := 1; ; attempt++ {
@@ -154,7 +167,7 @@ func (o *offerAnswer) sendReinvite() error {
 		case <-c.ctx.Done():
 			return ErrEnded
 		}
-		err := o.exchangeOffer()
+		err := o.exchangeOffer(describe)
 		c.endIfGone(err)
 		var delay time.Duration
 		switch status := statusOf(err); {
@@ -176,14 +189,14 @@ func (o *offerAnswer) sendReinvite() error {
 }
 
 // exchangeOffer sends one re-INVITE. The caller has taken the idle token.
-func (o *offerAnswer) exchangeOffer() error {
+func (o *offerAnswer) exchangeOffer(describe func([]byte) ([]byte, error)) error {
 	c := o.call
 	complete := sync.OnceFunc(o.complete)
 	defer complete()
 	if c.ctx.Err() != nil {
 		return ErrEnded
 	}
-	offer, err := o.describe(nil)
+	offer, err := describe(nil)
 	if err != nil {
 		return fmt.Errorf("ua: create offer: %w", err)
 	}

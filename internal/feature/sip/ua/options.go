@@ -36,7 +36,8 @@ func (opts *PingOptions) send(ctx context.Context, a *Agent) (Peer, error) {
 	var peer Peer
 	to, tag := sipmsg.URI{Scheme: target.Scheme, Userinfo: target.Userinfo, Host: target.Host}, newToken()
 	state := DialogState{CallID: newToken(), Remote: "<" + to.String() + ">", RemoteTarget: target.String(), RouteSet: route, SIPS: target.Scheme == "sips"}
-	_, err = exchange{destinations: destinations, auth: opts.Auth, path: opts.Path, build: func(f flow) (*sipmsg.Message, error) {
+	watch := opts.Path.watchServers(&a.locator, opts.URI)
+	_, err = exchange{destinations: destinations, watch: watch, auth: opts.Auth, path: opts.Path, build: func(f flow) (*sipmsg.Message, error) {
 		peer = f.Peer
 		from := sipmsg.URI{Scheme: "sip", Userinfo: sipmsg.EscapeUser(opts.User), Host: target.Host}
 		if opts.User == "" {

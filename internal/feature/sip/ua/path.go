@@ -131,17 +131,21 @@ func (p Path) locate(ctx context.Context, l *locator, wait lookupWait, target si
 // locateServers returns the destinations of the next hop and of the backups, those that have just
 // failed last.
 func (p Path) locateServers(ctx context.Context, l *locator, wait lookupWait, hop sipmsg.URI) ([]destination, error) {
+	destinations, err := l.locate(ctx, wait, p.listServerURIs(hop)...)
+	for i := range destinations {
+		destinations[i].roots = p.Roots
+	}
+	return destinations, err
+}
+
+func (p Path) listServerURIs(hop sipmsg.URI) []sipmsg.URI {
 	uris := []sipmsg.URI{hop}
 	for _, backup := range p.Backups {
 		if uri, _, err := parseNextHop(hop, backup); err == nil {
 			uris = append(uris, uri)
 		}
 	}
-	destinations, err := l.locate(ctx, wait, uris...)
-	for i := range destinations {
-		destinations[i].roots = p.Roots
-	}
-	return destinations, err
+	return uris
 }
 
 func moveToFront(destinations []destination, first destination) []destination {

@@ -154,7 +154,8 @@ func (r *registration) send(ctx context.Context, expires time.Duration) (outcome
 	} else if err != nil {
 		return outcome{}, err
 	}
-	return exchange{destinations: destinations, auth: r.opts.Auth, build: func(f flow) (*sipmsg.Message, error) {
+	watch := r.opts.Path.watchServers(&r.agent.locator, r.opts.Registrar)
+	return exchange{destinations: destinations, watch: watch, auth: r.opts.Auth, build: func(f flow) (*sipmsg.Message, error) {
 		r.contact = r.agent.transports.localURI(f)
 		r.contact.Userinfo = sipmsg.EscapeUser(r.opts.User)
 		if r.opts.Line != "" {

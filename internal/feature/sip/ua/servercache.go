@@ -81,7 +81,7 @@ func (c *serverCache) refreshName(uri sipmsg.URI) (name *cachedName, done chan s
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	key := fmt.Sprintf("%s:%d;%s", strings.ToLower(uri.Host), uri.Port, uriTransport(uri))
+	key := formatCacheKey(uri)
 	if name = c.names[key]; name == nil {
 		c.evictOldest()
 		name = new(cachedName)
@@ -100,6 +100,20 @@ func (c *serverCache) refreshName(uri sipmsg.URI) (name *cachedName, done chan s
 		close(done)
 	}
 	return name, done
+}
+
+func formatCacheKey(uri sipmsg.URI) string {
+	return fmt.Sprintf("%s:%d;%s", strings.ToLower(uri.Host), uri.Port, uriTransport(uri))
+}
+
+// findName returns a copy of a name's state, and starts no lookup.
+func (c *serverCache) findName(uri sipmsg.URI) cachedName {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if name := c.names[formatCacheKey(uri)]; name != nil {
+		return *name
+	}
+	return cachedName{}
 }
 
 func (c *serverCache) evictOldest() {

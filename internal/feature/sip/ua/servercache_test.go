@@ -2,6 +2,7 @@ package ua
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"net/netip"
 	"os"
@@ -80,5 +81,48 @@ func TestKnownServersFollowDNS(t *testing.T) {
 	}
 	if got := a.Stats().LookupFailures; got != 2 {
 		t.Errorf("counted %d failures", got)
+	}
+}
+
+func TestRequestFollowsMovedServer(t *testing.T) {
+	for _, tt := range []struct {
+		method string
+		status int // of the old server; 0 is silence
+	}{{"INVITE", 0}, {"INVITE", 503}, {"INVITE", 403}, {"OPTIONS", 503}, {"REGISTER", 503}} {
+		t.Run(fmt.Sprint(tt), func(t *testing.T) {
+			t.Parallel()
+			const uri = "sip:911@carrier.test"
+			records := make(chan []*net.SRV, 1)
+			a := startAgent(t, Config{Resolver: funcResolver{testResolver{t: t}, func(ctx context.Context) ([]*net.SRV, error) {
+				select {
+				case found := <-records:
+					return found, nil
+				case <-ctx.Done():
+					return nil, ctx.Err()
+				}
+			}}})
+			old, moved := connectPeer(t, a, UDP), connectPeer(t, a, UDP)
+			records <- srvRecords(addrPort(old.conn.LocalAddr()))
+			must.Get(a.Resolve(t.Context(), uri))(t)
+			result := make(chan error, 2)
+			go func() {
+				var err error
+				switch tt.method {
+				case "INVITE":
+					_, err = a.Dial(t.Context(), DialOptions{URI: uri, Media: newTestMedia("caller").provide})
+				case "OPTIONS":
+					_, err = a.Ping(t.Context(), PingOptions{URI: uri})
+				default:
+					err = a.Register(t.Context(), RegisterOptions{Registrar: uri, User: "office", Report: func(_ Peer, err error) { result <- err }})
+				}
+				result <- err
+			}()
+			req := old.expect(tt.method)
+			if records <- srvRecords(addrPort(moved.conn.LocalAddr())); tt.status != 0 {
+				old.reply(req, tt.status)
+			}
+			moved.reply(moved.expect(tt.method), 200, "sdp: answer")
+			wantStatus(t, await(t, result), 0)
+		})
 	}
 }

@@ -19,6 +19,7 @@ type Stats struct {
 	ConnectionsRefused uint64 `metric:"connections_refused_total" help:"SIP connections refused at a connection limit."`
 	HandshakeFailures  uint64 `metric:"tls_handshake_failures_total" help:"Failed TLS handshakes of incoming SIP connections."`
 	LookupFailures     uint64 `metric:"dns_failures_total" help:"Failed DNS lookups of SIP servers. Requests go to the last known ones."`
+	ChangedAnswers     uint64 `metric:"sdp_answers_changed_total" help:"Outgoing calls that needed a new offer because the callee changed its SDP after a reliable answer."`
 	Connections        int    `metric:"connections" help:"Open SIP connections over TCP and TLS."`
 	Dialogs            int    `metric:"dialogs" help:"Established SIP dialogs."`
 	Bindings           int    `metric:"registrar_bindings" help:"Contacts registered with the registrar."`
@@ -28,7 +29,7 @@ type counters struct {
 	received, sent, malformed, oversized, rateLimited, overloaded, downgrades atomic.Uint64
 	authFailures, blocks, connectionsRefused, handshakeFailures               atomic.Uint64
 	refused, ignored                                                          atomic.Uint64
-	accountBlocks, lookupFailures                                             atomic.Uint64
+	accountBlocks, lookupFailures, changedAnswers                             atomic.Uint64
 	connections, dialogs                                                      atomic.Int64
 }
 
@@ -51,6 +52,7 @@ func (a *Agent) Stats() Stats {
 		ConnectionsRefused: c.connectionsRefused.Load(),
 		HandshakeFailures:  c.handshakeFailures.Load(),
 		LookupFailures:     c.lookupFailures.Load(),
+		ChangedAnswers:     c.changedAnswers.Load(),
 		Connections:        int(c.connections.Load()),
 		Dialogs:            int(c.dialogs.Load()),
 		Bindings:           len(a.Bindings("")),

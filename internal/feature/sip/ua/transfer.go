@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -91,6 +92,8 @@ func (c *Call) Referrals() <-chan *Referral { return c.transfers.referrals }
 // Referral is a request to transfer a call (RFC 3515). Call Accept or Decline within ten seconds.
 type Referral struct {
 	Target Identity
+	// Private asks to withhold the transferor's identity from the target (RFC 3323).
+	Private bool
 	// Replaces is the other call of an attended transfer (RFC 5589 §7), or nil.
 	Replaces *DialogID
 
@@ -119,15 +122,28 @@ func (t *transfers) handleRefer(tx *serverTx) {
 	case len(t.referrals) > 0 || t.incoming.Swap(true):
 		tx.refuse(491, "a transfer is in progress")
 	default:
+		private := requestsPrivacy(tx.req) || requestsPrivacy(parseEmbeddedHeaders(target.URI.Headers))
 		target.URI.Headers = ""
 		r := &Referral{
 			Target: newIdentity(target), Replaces: replaces, accepted: make(chan bool, 1), result: make(chan int, 1),
-			answered: make(chan struct{}), finished: make(chan struct{}),
+			answered: make(chan struct{}), finished: make(chan struct{}), Private: private,
 		}
 		if t.call.agent.spawn(func() { t.serveReferral(tx, r) }) {
 			t.referrals <- r
 		}
 	}
+}
+
+// parseEmbeddedHeaders returns the well-formed headers of a URI (RFC 3261 §19.1.1).
+func parseEmbeddedHeaders(headers string) *sipmsg.Message {
+	m := new(sipmsg.Message)
+	values, _ := url.ParseQuery(strings.NewReplacer(";", "%3B", "+", "%2B").Replace(strings.TrimPrefix(headers, "?")))
+	for name, list := range values {
+		for _, value := range list {
+			m.Add(name, value)
+		}
+	}
+	return m
 }
 
 func (t *transfers) serveReferral(tx *serverTx, r *Referral) {
