@@ -24,8 +24,9 @@ before(async () => {
 
 after(() => lab?.stop())
 
-test('whiteboards are off until an administrator turns them on', options, async () => {
-  assert.equal((await callApi(alice, 'GET', '/spaces/any/whiteboards/1')).code, 'feature_disabled')
+test('without a stored switch, whiteboards are off until an administrator turns them on', options, async () => {
+  await switchWhiteboards(lab.server, 'inherit')
+  await until('the node knows', async () => (await callApi(alice, 'GET', '/spaces/any/whiteboards/1')).code === 'feature_disabled')
   await assert.rejects(lab.run('ctl', 'features', 'set', '--user', alice.email, 'whiteboard=on'), /only for a whole organization/)
   const ui = await lab.signIn()
   await ui.open('policies', 'features')

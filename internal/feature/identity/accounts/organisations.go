@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/input"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
@@ -19,14 +20,16 @@ import (
 )
 
 var (
-	addOrganisation       = core.Domain.Query(`INSERT INTO id_organisation (` + core.OrganisationColumns + `) VALUES (?, ?, ?, ?, ?)`)
-	renameOrg             = core.Domain.Query(`UPDATE id_organisation SET name = ? WHERE domain = ?`)
-	setPolicy             = core.Domain.Query(`UPDATE id_organisation SET policy = ? WHERE domain = ?`)
-	clearClaim            = core.Domain.Query(`UPDATE id_organisation SET claim = '' WHERE domain = ?`)
-	mailOf                = core.Domain.Query(`SELECT domain FROM id_mail WHERE organisation = ? ORDER BY domain`)
-	addMail               = core.Domain.Query(`INSERT INTO id_mail (domain, organisation) VALUES (?, ?)`)
-	dropMail              = core.Domain.Query(`DELETE FROM id_mail WHERE organisation = ?`)
-	dropOrganisation      = core.Domain.Query(`DELETE FROM id_organisation WHERE domain = ?`)
+	addOrganisation   = core.Domain.Query(`INSERT INTO id_organisation (` + core.OrganisationColumns + `) VALUES (?, ?, ?, ?, ?)`)
+	renameOrg         = core.Domain.Query(`UPDATE id_organisation SET name = ? WHERE domain = ?`)
+	setPolicy         = core.Domain.Query(`UPDATE id_organisation SET policy = ? WHERE domain = ?`)
+	clearClaim        = core.Domain.Query(`UPDATE id_organisation SET claim = '' WHERE domain = ?`)
+	mailOf            = core.Domain.Query(`SELECT domain FROM id_mail WHERE organisation = ? ORDER BY domain`)
+	addMail           = core.Domain.Query(`INSERT INTO id_mail (domain, organisation) VALUES (?, ?)`)
+	dropMail          = core.Domain.Query(`DELETE FROM id_mail WHERE organisation = ?`)
+	dropOrganisation  = core.Domain.Query(`DELETE FROM id_organisation WHERE domain = ?`)
+	enableWhiteboards = core.Domain.Query(`INSERT INTO id_organisation_feature (subject, feature, enabled)
+		SELECT domain, '` + featureswitch.Whiteboard + `', TRUE FROM id_organisation WHERE (SELECT count(*) FROM id_organisation) = 1`)
 	countAccountsIfExists = core.Domain.Query(`SELECT count(*) FROM id_account WHERE EXISTS (SELECT 1 FROM id_organisation WHERE domain = ?)`)
 )
 
@@ -103,6 +106,10 @@ func (s *Organisations) EnsureFirst(ctx context.Context) error {
 			mail = append(mail, core.AnyDomain)
 		}
 		if _, err := s.insert(tx, wire.Organisation{Domain: name, Name: name, MailDomains: mail}); err != nil {
+			return err
+		}
+		// A new installation stores the switch, because an absent one means off in existing ones.
+		if _, err := tx.Exec(enableWhiteboards); err != nil {
 			return err
 		}
 		return s.core.Record(tx, core.Entry{Organisation: name, Event: "organisation.create", Object: name, Actor: "first start"})
