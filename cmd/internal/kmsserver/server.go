@@ -35,6 +35,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/rotation"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
+	"github.com/sotto-edge/sotto/internal/kms/setupcode"
 	"github.com/sotto-edge/sotto/internal/kms/signin"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -121,11 +122,21 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		return err
 	}
 	p.OnClose(database.Close)
+	setupCode := setupcode.Verifier{Dir: c.Data, Store: database}
+	isNew, err := setupCode.IsNew(ctx)
+	if err != nil {
+		return err
+	}
 	barrier, err := c.Unseal.OpenBarrier(ctx, database, c.Data, log)
 	if err != nil {
 		return err
 	}
 	p.OnClose(barrier.Seal)
+	if isNew && c.offersSetupCode() {
+		if err := c.printSetupCode(ctx, setupCode); err != nil {
+			return err
+		}
+	}
 	sink, err := c.Syslog.start(database, log)
 	if err != nil {
 		return err
@@ -202,7 +213,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		Host: c.Domain, Keyring: keys, Store: database, Barrier: barrier, Lifetime: ctx, Refused: auditLog.AdminRefused,
 		ServiceRemoved: hooks.endSessions, SignIns: signIns, Transfers: transfers, RunXMPPCommand: members.RunXMPPCommand, FindSourceEnd: members.FindSourceEnd,
 		Candidates: candidates, Providers: dlpregistry.Registry{Ledger: ledger, Prepare: dlp.PrepareProvider},
-		Settings: servicesettings.Registry{Ledger: ledger, Barrier: barrier, Schemas: service.ListSchemas()},
+		Settings: servicesettings.Registry{Ledger: ledger, Barrier: barrier, Schemas: service.ListSchemas()}, SetupCode: setupCode,
 	}
 	server, err = kms.New(kms.Config{Host: c.Domain}, kms.Parts{
 		Keys: resources, Resources: resources, Tokens: access.WithServices(users, keys, candidates.ListInbound), Gate: users, Consents: keyring.ConsentReader{Keyring: keys},
@@ -335,6 +346,9 @@ func (c Config) acceptClients(group *run.Group, server *kms.Server, keys *keyrin
 		}
 		group.Go("relay "+relay.URL(), relay.Serve(serve))
 		addresses = append(addresses, relay.URL())
+	}
+	if run.Supervised() { // the appliance has its own banner
+		return nil
 	}
 	if daemon.WantsJSON() {
 		attributes := []any{"service", "kms", "domain", c.Domain, "addresses", addresses, "data", c.Data}

@@ -31,7 +31,7 @@ func describeKMS(all config.Config, data string) supervisor.Descriptor {
 	cfg, dir := all.KMS, datadir.KMS(data)
 	d := supervisor.Descriptor{
 		Service: supervisor.Service{
-			Name: "kms", FallbackUID: 60901,
+			Name: "kms", FallbackUID: 60901, Console: true,
 			Args: []string{"kms", "serve", "--data=" + dir, "--domain=" + cfg.Domain},
 			Env:  []string{DatabaseVariable + "=" + cfg.Database},
 			Dirs: []string{dir, filepath.Dir(datadir.KMSSealKey(dir))}, ReadySocket: datadir.KMSOpsSocket(dir),

@@ -4,8 +4,8 @@
 // Guarantees:
 //   - Every command needs an account with a role. A decision of the organization also needs an
 //     officer's credential, and the audit log names both.
-//   - No command appoints an officer without a credential, or creates a service account for a key
-//     that the caller chooses. Those need the KMS's own socket.
+//   - No command appoints an officer without a credential or the setup code, or creates a service
+//     account for a key that the caller chooses. Those need the KMS's own socket.
 //   - No output contains a key.
 package commands
 
@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/decision"
 	"github.com/sotto-edge/sotto/internal/kms/dlpregistry"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
+	"github.com/sotto-edge/sotto/internal/kms/setupcode"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -53,6 +54,7 @@ type Runner struct {
 	Candidates candidate.Registry
 	Providers  dlpregistry.Registry
 	Settings   servicesettings.Registry
+	SetupCode  setupcode.Verifier
 }
 
 // call is an authorized command.
@@ -105,6 +107,8 @@ func findDefinition(name string) definition {
 		"approve-deletion": {viewers, true, withInput(approveDeletion)},
 		"cancel-deletion":  {viewers, true, withInput(cancelDeletion)},
 
+		"appoint-first-officer": {administrators, false, withInput(appointFirstOfficer)},
+
 		"list-own-sources":  {nil, false, withInput(listOwnSources)},
 		"remove-own-source": {nil, false, withInput(removeOwnSource)},
 
@@ -156,6 +160,9 @@ func (r *Runner) RunCommand(ctx context.Context, caller wire.Caller, permissions
 		c.actor = officer
 	}
 	out, err := d.run(ctx, c)
+	if errors.Is(err, setupcode.ErrInvalid) {
+		r.Refused(caller, command.Name+": invalid setup code")
+	}
 	if err != nil {
 		return "", describeError(decision.RecordRefusal(ctx, r.Keyring, c.actor, command.Name, err))
 	}
@@ -175,6 +182,8 @@ func describeError(err error) error {
 		code   string
 	}{
 		{keyring.ErrOfficer, wire.StatusForbidden, "officer_required"},
+		{setupcode.ErrInvalid, wire.StatusForbidden, "wrong_code"},
+		{keyring.ErrHasOfficers, wire.StatusConflict, "conflict"},
 		{keyring.ErrSame, wire.StatusForbidden, "same_officer"},
 		{keyring.ErrName, wire.StatusBadRequest, "bad_name"},
 		{keyring.ErrDays, wire.StatusBadRequest, "bad_request"},

@@ -32,6 +32,8 @@ type state struct {
 	Services []keyring.Account `json:"services"`
 
 	Candidates []servicekey.Key `json:"candidates"`
+
+	AcceptsSetupCode bool `json:"acceptsSetupCode,omitempty"`
 }
 
 func getState(ctx context.Context, c call, _ none) (s state, err error) {
@@ -43,6 +45,9 @@ func getState(ctx context.Context, c call, _ none) (s state, err error) {
 		return s, err
 	}
 	if s.Candidates, err = c.Candidates.List(ctx); err != nil {
+		return s, err
+	}
+	if s.AcceptsSetupCode, err = c.SetupCode.IsPending(ctx); err != nil {
 		return s, err
 	}
 	s.Services, err = c.Keyring.Accounts(ctx)

@@ -132,6 +132,9 @@ func TestEnvironmentJSONLogAndDomainChange(t *testing.T) {
 	if later := second.Log() + third.Log(); strings.Contains(later, owner) || strings.Contains(third.Log(), claim) {
 		t.Errorf("a secret is printed again:\n%s", later)
 	}
+	if records["setup code created"]["setup_code"] == nil || strings.Contains(second.Log()+third.Log(), "Setup code") {
+		t.Errorf("want a setup code at the first start only:\n%s", first.Output()+second.Log()+third.Log())
+	}
 	wantText(t, third.Log(), filepath.Join(dir, "owner-token"))
 }
 
