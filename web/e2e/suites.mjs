@@ -68,6 +68,7 @@ export const suites = {
     'console-telephony.test.mjs',
     'console-updates.test.mjs',
     'console.test.mjs',
+    'firstrun.test.mjs',
     'lostkeys.test.mjs',
     'pilot.test.mjs',
   ],

@@ -38,7 +38,7 @@ func ListPublicPatterns() []string {
 // ListSharedPatterns returns the routes of the public listener that the admin listener serves too,
 // so that the console needs only one origin. They authenticate their callers themselves.
 func ListSharedPatterns() []string {
-	return []string{"GET /api/v1/identity", "POST /sign-in/saml", "GET /identity/{domain}", "GET /kms/{domain}", "/api/v1/messaging/"}
+	return []string{"GET /api/v1/identity", "POST /sign-in/saml", "GET /identity/{domain}", "GET /kms/{domain}", "/api/v1/messaging/", "GET /api/v1/address"}
 }
 
 // ListIdentityResources returns the resources below Prefix that the identity service authorizes and

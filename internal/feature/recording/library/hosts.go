@@ -58,7 +58,8 @@ type listRequest struct {
 
 type listResponse struct {
 	Recordings []hostRecording `json:"recordings"`
-	Partial    bool            `json:"partial,omitempty"` // a node did not answer
+	Partial    bool            `json:"partial,omitempty"`  // a node did not answer
+	Disabled   bool            `json:"disabled,omitempty"` // this node does not record
 }
 
 type prepareRequest struct {
@@ -138,7 +139,7 @@ func (h hostAPI) list(r *http.Request, in listRequest) (_ any, err error) {
 			rooms, hosts[claims.Room] = append(rooms, claims.Room), claims
 		}
 	}
-	out := listResponse{Recordings: []hostRecording{}}
+	out := listResponse{Recordings: []hostRecording{}, Disabled: h.cfg.Directory == ""}
 	if len(rooms) == 0 {
 		return out, nil
 	}

@@ -5,6 +5,7 @@ import { compileQuery } from './localquery';
 import type { Message } from './message';
 import type { ServiceChannel } from './servicechannel';
 import type { Space } from './space';
+import { loadUnopenedThreads } from './threadloading';
 import { hasCode } from './transport';
 import type * as wire from './wire';
 
@@ -83,11 +84,13 @@ async function searchIndex(channel: ServiceChannel, spaces: readonly Space[], { 
   return { hits: hits.flat(), next: output.next ?? '', incomplete: output.incomplete ?? false, scope: 'all', ...(output.indexing && { indexing: true }) };
 }
 
-function searchLoaded(spaces: readonly Space[], query: SearchQuery, limit: number): SearchResults {
+async function searchLoaded(spaces: readonly Space[], query: SearchQuery, limit: number): Promise<SearchResults> {
   const before = query.before ? new Date(query.before).getTime() : Infinity;
   const findMatches = compileQuery(query.text);
   const hits: SearchHit[] = [];
-  for (const space of spaces.filter(({ id }) => !query.space || id === query.space)) {
+  const selected = spaces.filter(({ id }) => !query.space || id === query.space);
+  await loadUnopenedThreads(selected);
+  for (const space of selected) {
     for (const message of space.listLoaded()) {
       const { content, sender, created, webhook } = message;
       if (!content || created.getTime() >= before || (query.sender && sender !== query.sender)) continue;

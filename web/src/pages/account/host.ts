@@ -15,7 +15,7 @@ export interface AccountHost {
   setName(name: string): void;
   notice(text: Text, tone?: 'warn'): void;
   /** Writes to the clipboard, and shows `done` as a notice. */
-  copy(text: string, done: Text): Promise<void>;
+  copy(text: string, done: Text, tone?: 'warn'): Promise<void>;
 }
 
 /** The props of a component that uses only the named members of the host. */

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { canChangeSettings } from '../../lib/adminconsole';
 import { t } from '../../ui/text/shell';
 import { CalendarButton } from '../calendar/button';
 import { useTitledMeetings } from '../calendar/upcoming';
@@ -6,6 +7,7 @@ import { ScheduleDialog } from '../meeting/schedule/scheduledialog';
 import { UpcomingMeetings } from '../meeting/schedule/upcoming';
 import { JoinByLinkForm, NewMeetingForm } from '../meeting/start/startscreen';
 import type { ViewProps } from '../meeting/viewprops';
+import { RecordingHint } from './setuphint';
 
 /** A signed-in user's home page: creating, joining and scheduling meetings. */
 export function Home({ app, state }: ViewProps): VNode {
@@ -22,6 +24,7 @@ export function Home({ app, state }: ViewProps): VNode {
       </div>
       {upcoming.length > 0 ? <UpcomingMeetings app={app} meetings={upcoming} /> : <p class="shell-empty">{t('shell.home.empty')}</p>}
       <CalendarButton app={app} />
+      {canChangeSettings(app.account) && <RecordingHint account={app.account} />}
       {state.dialog === 'schedule' && <ScheduleDialog app={app} state={state} />}
     </>
   );

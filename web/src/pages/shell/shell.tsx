@@ -16,6 +16,7 @@ import { useConnection } from './connection';
 import type { Connection } from './connection';
 import { Home } from './home';
 import { NavigationBar } from './navigationbar';
+import { RecordingHint } from './setuphint';
 import { overlays, views } from './slots';
 import { useTitleCount } from './unread';
 import { ConnectionStatus, ViewFrame } from './viewframe';
@@ -52,7 +53,7 @@ function CurrentView({ app, state, connection, recordings }: ViewProps & { conne
   if (view === 'meeting' || view === 'account') return null; // shared with guests, and rendered by the root
   const frame = (content: VNode): VNode => <ViewFrame name={view} title={t(`shell.${view}`)}>{content}</ViewFrame>;
   if (view === 'home') return frame(<Home app={app} state={state} />);
-  if (view === 'recordings') return frame(<RecordingList model={recordings} />);
+  if (view === 'recordings') return frame(<><RecordingList model={recordings} /><RecordingHint account={app.account} /></>);
   if (!connection.messaging) return frame(<ConnectionStatus connection={connection} />);
   if (view === 'messages') return <MessagesPage route={route} account={app.account.state} />;
   const { View } = views[view];

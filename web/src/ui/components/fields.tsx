@@ -13,7 +13,7 @@ import type { IconName } from './icon';
 interface Labels {
   readonly label: string;
   readonly help?: string;
-  /** Replaces the help and marks the control as invalid. */
+  /** Marks the control as invalid. It replaces the help, unless it reports a missing value. */
   readonly error?: string | null;
 }
 
@@ -38,6 +38,7 @@ export function Field({ id, label, help, error, children }: Labels & { id: strin
       <label for={id}>{label}</label>
       {children}
       {note && <p class={joinClasses('help', error && 'warn')} id={`${id}-help`}>{note}</p>}
+      {help && error === t('account.missing') && <p class="help">{help}</p>}
     </div>
   );
 }

@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { applianceOrigin } from '../../../lib/appliance';
+import { refreshShareOrigin, shareOrigin } from '../../../lib/sharing';
 import { useForm } from '../../../ui/components/form';
 import { t } from '../../../ui/text/account';
 import { EmailField, HiddenUsername, NameField, NewPasswordField, RequiredField, SectionForm } from '../form';
@@ -12,7 +12,9 @@ import { Section } from './parts';
 export function InvitationSection({ app }: HostProps<'account' | 'copy'>): VNode {
   const [email, setEmail] = useState('');
   const copyInvitation = async (): Promise<void> => {
-    await app.copy(applianceOrigin() + await app.account.do.invite(email.trim()), t('account.invite.copied', { email: email.trim() }));
+    const [path, problem] = await Promise.all([app.account.do.invite(email.trim()), refreshShareOrigin()]);
+    if (problem) await app.copy(shareOrigin() + path, t('share.local', { reason: t(`share.${problem}`) }), 'warn');
+    else await app.copy(shareOrigin() + path, t('account.invite.copied', { email: email.trim() }));
     setEmail('');
   };
   return (

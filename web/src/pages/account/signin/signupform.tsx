@@ -56,8 +56,7 @@ export function SignUpForm({ account, initialName, onEmailUsed, onProgress }: Om
       <EmailField ref={emailInput} onBlur={prefetchPolicy} {...form.bind('email')} />
       <NewPasswordField label={t('account.password')} {...form.bind('password')} />
       {lookup.policy !== 'open' && (
-        <RequiredField ref={codeInput} label={t(`account.${lookup.policy}`)} help={t(`account.${lookup.policy}.help`)}
-          error={wasCodeMissing && !code ? t('account.missing') : null} {...form.bind('code')} />
+        <RequiredField ref={codeInput} label={t(`account.${lookup.policy}`)} help={t(`account.${lookup.policy}.help`)} {...form.bind('code')} />
       )}
     </PageForm>
   );

@@ -4,7 +4,7 @@ import type { Identity } from '../api/schema';
 import { account } from '../session';
 import { Button, DataTable, FormDialog, Loaded, TextField, api, confirmAction, formatDateTime, openDialog, showSecret, useForm, useQuery } from '../ui';
 import { MailCodeForm, isMailable, mailCode, useMailSettings } from './mailcode';
-import { readClientOrigin, useNames } from './names';
+import { readShareOrigin, useNames } from './names';
 import { RoleBadges } from './parts';
 import { RolesField } from './roles';
 
@@ -16,7 +16,7 @@ function InviteDialog(): VNode {
   const form = useForm({ email: '', roles: ['member'] as readonly string[] });
   const submit = async (): Promise<void> => {
     const { email, roles } = form.values;
-    const origin = await readClientOrigin();
+    const origin = await readShareOrigin();
     showSecret(t('invitationLink'), origin + await account.do.invite(email.trim(), roles), t('invitationHelp', { email }), <MailCodeForm email={email.trim()} roles={roles} />);
   };
   return (

@@ -1,5 +1,7 @@
 // Finds accounts and groups, and resolves their IDs to names.
 
+import { fetchShareAddress } from '../../../lib/api';
+import { isLoopbackHost } from '../../../lib/sharing';
 import { parseXmppAccount } from '../../../lib/messaging/xmpp';
 import type { Identity } from '../api/schema';
 import { account, principal } from '../session';
@@ -19,6 +21,13 @@ export const isAdministrator = (): boolean => hasRole('admin', 'operator');
 /** Returns the origin of the web client, which differs from the console's. */
 export async function readClientOrigin(): Promise<string> {
   return new URL((await api.get('/admin/v1/session')).url).origin;
+}
+
+/** Returns the origin for links that other people open: the LAN address in place of localhost. */
+export async function readShareOrigin(): Promise<string> {
+  const origin = await readClientOrigin();
+  const address = isLoopbackHost(new URL(origin).hostname) ? await fetchShareAddress().catch(() => null) : null;
+  return address?.url ?? origin;
 }
 
 /** Returns the domain of the signed-in account's organization. */

@@ -12,7 +12,7 @@ import {
 import { DeviceActions, confirmWipe } from './deviceactions';
 import { FeatureCard } from './features';
 import { MailCodeForm } from './mailcode';
-import { groupChoices, isAdministrator, readClientOrigin, toPage } from './names';
+import { groupChoices, isAdministrator, readShareOrigin, toPage } from './names';
 import { RoleBadges, StateBadge, announceSaved } from './parts';
 import { Picker } from './picker';
 import { RolesField } from './roles';
@@ -67,7 +67,7 @@ function resetPassword({ id, name, email, roles }: User): void {
   confirmAction({
     title: t('resetTitle', { name }), message: t('resetMessage'), label: t('createCode'), danger: false,
     async run() {
-      const url = `${await readClientOrigin()}/reset-password`;
+      const url = `${await readShareOrigin()}/reset-password`;
       const { code, expires } = await api.post('/v1/users/{user}/reset', { path: { user: id } });
       showSecret(t('resetCode'), code, t('resetHelp', { url, expires: formatDateTime(expires) }), <MailCodeForm email={email} roles={roles} />);
     },

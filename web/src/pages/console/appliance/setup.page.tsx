@@ -3,9 +3,11 @@ import { OwnFactors } from '../../../lib/account/factors';
 import { FactorSettings } from '../../account/factors/settings';
 import { consoleText } from '../../../ui/text/console';
 import type { Admin } from '../api/schema';
+import { keyAccess } from '../keys/officer';
 import { account, hasFeature, principal } from '../session';
 import { findUnclaimedDomain } from '../signin/firstrun';
 import { Badge, Button, Card, Details, ErrorNotice, Loaded, Notice, PageHeader, adminPermissions, api, definePage, reloadQueries, useQuery } from '../ui';
+import { FeatureStep } from './featurestep';
 import { translateFinding } from './findings';
 import { FindingText } from './findingtext';
 
@@ -63,12 +65,14 @@ function DoctorStep(): VNode {
 }
 
 function Setup(): VNode {
+  const user = principal.get();
   return (
     <>
       <PageHeader title={t('title')} description={t('description')} />
       <div class="stack steps">
         {hasFeature('accounts') && <AdministratorStep />}
-        {principal.get()?.kind === 'account' && <SecondFactorStep />}
+        {user && keyAccess(user) !== 'none' && <FeatureStep />}
+        {user?.kind === 'account' && <SecondFactorStep />}
         <DoctorStep />
       </div>
     </>

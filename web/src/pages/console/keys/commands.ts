@@ -34,6 +34,7 @@ export interface KmsState {
   services: ServiceAccount[] | null;
   candidates?: Candidate[] | null;
   singleAdministrator?: boolean;
+  acceptsSetupCode?: boolean;
   nextRotation?: string;
 }
 
@@ -104,6 +105,7 @@ interface Commands {
   'set-settings': [{ service: string; values: Record<string, string> }, ServiceSettings];
   'approve-settings': [{ service: string; id: string }, ServiceSettings];
   'remove-settings': [{ service: string; id?: string }, ServiceSettings];
+  'appoint-first-officer': [{ code: string; credential: string }, Nothing];
   'require-two': [{ name: string }, { name: string; credential: string }];
   'add-officer': [{ name: string }, { name: string; credential: string }];
   'remove-officer': [{ name: string }, Nothing];

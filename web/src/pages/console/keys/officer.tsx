@@ -31,6 +31,7 @@ export const hasOfficers = (state: KmsState): boolean => (state.officers?.length
 /** Says that one officer decides alone, or that too few are appointed. */
 export function QuorumNotice({ state }: { state: KmsState }): VNode | null {
   if (state.singleAdministrator) return <Notice title={t('singleTitle')}>{t('singleMessage')}</Notice>;
+  if (state.acceptsSetupCode) return <Notice><a href={pageLink('setup')}>{t('useSetupGuide')}</a></Notice>;
   return hasOfficers(state) ? null : <Notice tone="warning"><a href={pageLink('officers')}>{t('needsOfficers')}</a></Notice>;
 }
 

@@ -46,7 +46,7 @@ function Officers(): VNode {
       </PageHeader>
       <Loaded query={query}>{(state) => (
         <>
-          {required === 1 && <QuorumNotice state={state} />}
+          {(required === 1 || state.acceptsSetupCode) && <QuorumNotice state={state} />}
           {count < required && <Notice title={t('firstTitle')}><p>{t('firstMessage')}</p><CopyValue value="sotto kms officers add NAME > NAME.officer" /></Notice>}
           <DataTable label={t('title')} rows={state.officers} rowKey={(row) => row.name} empty={t('empty')}
             columns={[

@@ -37,6 +37,8 @@ export interface RecordingList {
   recordings: Recording[];
   /** A server of the cluster did not answer. */
   partial?: boolean;
+  /** Recording is turned off. */
+  disabled?: boolean;
 }
 
 /** What the appliance says of a recording. Library.open authenticates id, details, and the author or else the owner. */

@@ -29,14 +29,15 @@ const highlights = [['link', 'start.point.link'], ['home', 'start.point.yours'],
 export function StartScreen({ app, state }: ViewProps): VNode {
   const upcoming = app.meetings.listUpcoming();
   const { data: access, error } = useInitialLoad(fetchMeetingAccess);
+  const variant = useStore(app.account.store, ({ service }) => service === 'none') ? '.meetings' : ''; // messaging needs accounts
   useScreen('');
   return (
     <div class="page start">
       <SiteHeader app={app}><AccountMenu app={app} /></SiteHeader>
       <main class="start-body">
         <section class="start-words">
-          <h1>{t('app.tagline')}</h1>
-          <p class="lead">{t('app.lead')} {access && t(access.join ? 'start.guests' : 'start.noGuests')}</p>
+          <h1>{t(`app.tagline${variant}`)}</h1>
+          <p class="lead">{t(`app.lead${variant}`)} {access && t(access.join ? 'start.guests' : 'start.noGuests')}</p>
           <div class="stack">
             {access?.create === false && <CredentialChoice app={app} state={state} />}
             {Boolean(access?.create || error) && <NewMeetingForm app={app} state={state} />}

@@ -9,7 +9,8 @@ import { Icon } from '../../../ui/components/icon';
 import { describeError, m } from '../../../ui/text/messaging';
 import { t } from '../../../ui/text/search';
 import { s } from '../../../ui/text/spaces';
-import { useSelector } from '../context';
+import { SetupButton } from '../../shell/setuphint';
+import { useMessaging, useSelector } from '../context';
 import { isComposing, moveFocus } from '../keyboard';
 import { pathOfSpace } from '../route';
 import { SearchFilters, buildQuery } from './filters';
@@ -20,6 +21,7 @@ import { useMessageSearch } from './results';
 import type { SearchState } from './results';
 
 export function SearchPanel({ initialText, input, onClose }: { initialText: string; input: Ref<HTMLInputElement>; onClose(): void }): VNode {
+  const { app } = useMessaging();
   const [text, setText] = useState(initialText);
   const [filters, setFilters] = useState<Filters>({ space: '', sender: '', until: '' });
   const [opened, setOpened] = useState('');
@@ -51,6 +53,7 @@ export function SearchPanel({ initialText, input, onClose }: { initialText: stri
       <SearchFilters value={filters} hits={hits} onChange={applyFilters} />
       <div class="msg-spaces">
         <p class="msg-search-note" role="status">{limits}</p>
+        {limits === m('searchLoadedOnly') && <SetupButton account={app.account} />}
         <p class="help" role="status">{describeStatus(search, hits.length)}</p>
         <ul aria-busy={loading}>
           {hits.map((hit) => {

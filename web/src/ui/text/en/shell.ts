@@ -18,4 +18,6 @@ export default {
   'shell.showVideo': 'Show video',
   'shell.move': 'Move to the next corner',
   'shell.apps': 'Apps and bots',
+  'shell.recordingOff': 'Recording is turned off on this server.',
+  'shell.setup': 'Set up recording and search',
 };

@@ -1,6 +1,8 @@
 export default {
   'app.tagline': 'Encrypted meetings and messaging.',
   'app.lead': 'Sotto brings video meetings and team chat to your browser, from your own server.',
+  'app.tagline.meetings': 'Encrypted video meetings.',
+  'app.lead.meetings': 'Sotto brings video meetings to your browser, from your own server.',
   'start.new': 'New meeting',
   'start.creating': 'Creating…',
   'start.later': 'Schedule a meeting',

@@ -20,4 +20,6 @@ export default {
   'shell.showVideo': '映像を表示',
   'shell.move': '次の隅に移動',
   'shell.apps': 'アプリとボット',
+  'shell.recordingOff': 'このサーバーでは録画が無効です。',
+  'shell.setup': '録画と検索を設定',
 } satisfies typeof english;

@@ -3,6 +3,8 @@ import type english from '../en/start';
 export default {
   'app.tagline': '会議もチャットも、\n暗号化で守る。',
   'app.lead': 'Sotto は、自分のサーバーで動くビデオ会議とチームチャットです。ブラウザーだけで使えます。',
+  'app.tagline.meetings': 'ビデオ会議を、\n暗号化で守る。',
+  'app.lead.meetings': 'Sotto は、自分のサーバーで動くビデオ会議です。ブラウザーだけで使えます。',
   'start.new': '新しい会議',
   'start.creating': '準備中…',
   'start.later': '会議を予約',

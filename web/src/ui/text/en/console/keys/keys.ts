@@ -66,4 +66,5 @@ export default {
   noRotation: 'Not scheduled',
   'error.unknown_key': 'The key of the service has changed. Close this dialog and try again.',
   'error.bad_provider': 'A provider needs a valid, unused name, an https URL without a user name, and a valid CA certificate if it has one. At most 8 can be added.',
+  useSetupGuide: 'Start with the setup guide, which makes you the first officer.',
 };

@@ -68,4 +68,5 @@ export default {
   noRotation: '予定なし',
   'error.unknown_key': 'サービスの鍵が変更されました。ダイアログを閉じて、もう一度お試しください。',
   'error.bad_provider': '未使用の有効な名前と、ユーザー名を含まない https の URL を入力し、CA 証明書の形式を確認してください。追加できるのは 8 件までです。',
+  useSetupGuide: 'まずセットアップガイドで、自分を最初のオフィサーに登録してください。',
 } satisfies typeof english;

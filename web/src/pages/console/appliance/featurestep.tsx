@@ -1,0 +1,58 @@
+// The step of the setup guide that turns on encrypted recording and search.
+
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { canChangeSettings } from '../../../lib/adminconsole';
+import { consoleText } from '../../../ui/text/console';
+import type { KmsState } from '../keys/commands';
+import { useKmsState } from '../keys/officer';
+import { account, hasFeature } from '../session';
+import { Badge, Button, Card, Checkbox, CopyValue, FormDialog, Loaded, Notice, TextField, openDialog, pageLink, saveFile, showToast, useForm } from '../ui';
+import { enableFeatures, generateCredential, quickFeatures } from './quickstart';
+import type { QuickFeature } from './quickstart';
+
+const t = consoleText('appliance/setup');
+
+const listOffered = (): QuickFeature[] => quickFeatures.filter(({ name }) => name !== 'search' || hasFeature('messaging'));
+
+function EnableDialog({ credential }: { credential: string }): VNode {
+  const form = useForm({ code: '', recording: true, search: true, saved: false });
+  const submit = async (): Promise<void> => {
+    await enableFeatures(listOffered().filter(({ name }) => form.values[name]), form.values.code, credential);
+    showToast(t('enabled'));
+  };
+  return (
+    <FormDialog title={t('features')} submitLabel={t('enable')} onSubmit={submit}>
+      <TextField label={t('code')} help={t('codeHelp')} required maxLength={64} spellcheck={false} {...form.bind('code')} />
+      {listOffered().map(({ name }) => <Checkbox key={name} label={t(`feature.${name}`)} help={t(`help.${name}`)} {...form.bind(name)} />)}
+      <Notice tone="warning" title={t('credential')}>{t('credentialHelp')}</Notice>
+      <CopyValue value={credential} />
+      <div><Button small action="save-credential" onClick={() => saveFile('administrator.officer', new Blob([`${credential}\n`], { type: 'application/octet-stream' }))}>{t('download')}</Button></div>
+      <Checkbox label={t('saved')} required {...form.bind('saved')} />
+    </FormDialog>
+  );
+}
+
+function FeatureLink({ state, name, feature, type }: QuickFeature & { state: KmsState }): VNode {
+  const isApproved = state.consents?.includes(type) && state.services?.some((service) => service.type === type && service.agreed);
+  const status = !hasFeature(feature) ? 'off' : isApproved ? 'on' : 'unapproved';
+  return (
+    <div class="row" data-feature={name}>
+      <a href={pageLink(`settings-${name}`)}>{t(`feature.${name}`)}</a>
+      <Badge tone={status === 'on' ? 'good' : 'neutral'}>{t(`state.${status}`)}</Badge>
+    </div>
+  );
+}
+
+export function FeatureStep(): VNode {
+  const query = useKmsState();
+  const [credential] = useState(generateCredential); // a saved copy stays valid if the dialog is opened again
+  return (
+    <Card title={t('features')} description={t('featuresText')}>
+      <Loaded query={query}>{(state) => (state.acceptsSetupCode && canChangeSettings(account)
+        ? <div><Button variant="primary" action="enable-features" onClick={() => openDialog(<EnableDialog credential={credential} />)}>{t('enable')}</Button></div>
+        : listOffered().map((feature) => <FeatureLink key={feature.name} state={state} {...feature} />)
+      )}</Loaded>
+    </Card>
+  );
+}
