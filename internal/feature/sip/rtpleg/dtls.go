@@ -22,6 +22,8 @@ import (
 const (
 	dtlsFlightInterval = 250 * time.Millisecond
 	maxQueuedDTLS      = 32
+	// signaledHeadStart ends before the first retransmission of a peer behind a NAT (RFC 6347 §4.2.4.1).
+	signaledHeadStart = 800 * time.Millisecond
 )
 
 // dtlsParameters identify a DTLS association: if they change, a new one is needed (RFC 8842 §3.1).
@@ -83,6 +85,7 @@ type association struct {
 	channel          *channel
 	parameters       dtlsParameters
 	cancel           context.CancelFunc
+	startedAt        time.Time
 
 	// The outcome of the handshake. The leg's lock guards it, and channel.
 	session *srtpSession
@@ -93,7 +96,7 @@ type association struct {
 func startAssociation(l *Leg, c *channel, p dtlsParameters) {
 	c.dropKeys()
 	ctx, cancel := context.WithCancel(context.Background())
-	a := &association{Buffer: packetio.NewBuffer(), leg: l, channel: c, parameters: p, cancel: cancel}
+	a := &association{Buffer: packetio.NewBuffer(), leg: l, channel: c, parameters: p, cancel: cancel, startedAt: time.Now()}
 	a.SetLimitCount(maxQueuedDTLS)
 	c.association = a
 	l.associations.Go(func() {
@@ -106,6 +109,12 @@ func startAssociation(l *Leg, c *channel, p dtlsParameters) {
 			}
 		}
 	})
+}
+
+// awaitsSignaledPeer reports whether a new handshake is reserved for the address in the SDP. In an outgoing
+// call, another endpoint's ClientHello can precede its SDP, and a reply would spoil both handshakes.
+func (a *association) awaitsSignaledPeer() bool {
+	return a.leg.forks != nil && a.channel.destination == a.channel.signaled && time.Since(a.startedAt) < signaledHeadStart
 }
 
 func (a *association) run(ctx context.Context) error {

@@ -120,7 +120,7 @@ func (l *Leg) handleDatagram(c *channel, d *datagram, now tick) bool {
 		}
 		return true
 	case udp.KindDTLS:
-		if c.association == nil {
+		if c.association == nil || d.source != c.signaled && c.association.awaitsSignaledPeer() {
 			return false
 		}
 		if c.srtp == nil { // afterwards only authenticated packets move the latch

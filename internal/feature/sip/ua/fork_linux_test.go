@@ -215,9 +215,6 @@ func playForkingCarrier(t *testing.T, engine *rtpleg.Engine, seed int) {
 		lines = append(lines, c.describeMedia(winner))
 	} else if choice == 1 && winner.settled {
 		t.Log("the 200 changes the answer")
-		if c.config.SRTP == rtpleg.SRTPDTLS { // an unfinished handshake would take the next endpoint's ClientHello
-			must.WaitFor(t, "the keys of early media", func() bool { return winner.media.Stats().SRTPProfile != "" })
-		}
 		losers = append(losers, &carrierFork{to: "the early media", media: winner.media})
 		if c.config.SRTP == rtpleg.SRTPOptional && winner.media.Stats().KeyExchange == "sdes" {
 			c.config.SRTP = rtpleg.SRTPRequired // a call cannot drop its encryption
