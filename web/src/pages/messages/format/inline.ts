@@ -83,7 +83,8 @@ class InlineParser {
       this.closeEmphasis(opener, start);
       return marker.length;
     }
-    if (emphasisTags.has(marker) && canOpen(marker, before, after)) {
+    // A second leading underscore suggests a list of names. The first stays the opener, so that `isIdentifier` sees both.
+    if (emphasisTags.has(marker) && !(opener && marker.startsWith('_')) && canOpen(marker, before, after)) {
       this.openers = [...this.openers.filter((open) => open !== opener), { marker, end, node: this.nodes.length }];
     }
     this.nodes.push(marker);
