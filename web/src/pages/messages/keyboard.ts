@@ -1,5 +1,6 @@
-/** Safari ends a composition before the keydown that confirms it, and marks that key only by 229. */
-export const isComposing = (e: KeyboardEvent): boolean => e.isComposing || e.keyCode === 229;
+import { isComposing } from '../../ui/keyboard';
+
+export { isComposing };
 
 export const hasTouchKeyboard = (): boolean => matchMedia('(hover: none) and (pointer: coarse)').matches;
 

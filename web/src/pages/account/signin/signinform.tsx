@@ -13,6 +13,7 @@ import { Button } from '../../../ui/components/button';
 import { ErrorNotice } from '../../../ui/components/feedback';
 import { useForm } from '../../../ui/components/form';
 import { useAction, useDebounced } from '../../../ui/components/query';
+import { isComposing } from '../../../ui/keyboard';
 import { t } from '../../../ui/text/account';
 import { TextButton } from '../factors/parts';
 import { EmailField, PageForm, RequiredField } from '../form';
@@ -95,7 +96,7 @@ export function SignInForm({ account, initialEmail = '', onEmailUsed, onProgress
     void redirect.run(() => sso.signIn(email));
   };
   const handleEmailKey = (event: KeyboardEvent): void => {
-    if (event.key !== 'Enter' || event.isComposing || form.values.password !== '') return;
+    if (event.key !== 'Enter' || isComposing(event) || form.values.password !== '') return;
     event.preventDefault();
     void findProvider().then((found) => (found ? visitProvider() : emailInput.current?.form?.requestSubmit()));
   };

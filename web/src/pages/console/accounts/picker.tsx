@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useId, useRef, useState } from 'preact/hooks';
+import { isComposing } from '../../../ui/keyboard';
 import { consoleText } from '../../../ui/text/console';
 import { ErrorNotice, common, useDebounced, useQuery } from '../ui';
 import type { Binding } from '../ui';
@@ -52,7 +53,7 @@ export function Picker({ label, help, name, value, onChange, required, source }:
     changeText('');
   };
   const handleKey = (event: KeyboardEvent): void => {
-    if (!typed || event.isComposing) return;
+    if (!typed || isComposing(event)) return;
     if (event.key === 'Enter') pick(choices[active]);
     else if (event.key === 'Escape') changeText('');
     else if (event.key === 'ArrowDown' || event.key === 'ArrowUp') setActive((active + choices.length + (event.key === 'ArrowUp' ? -1 : 1)) % (choices.length || 1));

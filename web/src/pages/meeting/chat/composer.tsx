@@ -7,6 +7,7 @@ import { trimMessage } from '../../../lib/typedtext';
 import { Button, IconButton } from '../../../ui/components/button';
 import { useEventListener } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
+import { isComposing } from '../../../ui/keyboard';
 import type { ViewProps } from '../viewprops';
 
 const maxInputPixels = 140;
@@ -41,12 +42,12 @@ export function Composer({ app, state }: ViewProps): VNode {
     app.editLine('');
   };
   const handleKey = (e: KeyboardEvent): void => {
+    if (isComposing(e)) return;
     if (e.key === 'Escape' && editing) {
       e.stopPropagation(); // keeps the panel open
       cancelEditing();
     }
-    // During composition, Enter confirms the input method's conversion.
-    if (e.key === 'Enter' && !e.shiftKey && !e.isComposing) send(e);
+    if (e.key === 'Enter' && !e.shiftKey) send(e);
   };
   return (
     <footer>

@@ -3,6 +3,7 @@
 // single keys are ignored in fields, and can be turned off for speech input (WCAG 2.1.4).
 
 import { preference } from '../../../lib/settings';
+import { isComposing } from '../../../ui/keyboard';
 import type { App } from '../app';
 import { isBoardOpen } from '../whiteboard/visibility';
 
@@ -56,7 +57,7 @@ export function listenToKeys(app: App): void {
   };
   addEventListener('keydown', (e) => {
     const { screen, dialog, panel } = app.state;
-    if (screen !== 'meeting' || dialog || e.isComposing || app.navigation.isFloating || document.querySelector('dialog[open]')) return;
+    if (screen !== 'meeting' || dialog || isComposing(e) || app.navigation.isFloating || document.querySelector('dialog[open]')) return;
     const shortcut = readShortcut(e);
     if (shortcut === 'Escape' && panel && !e.repeat) {
       if (app.state.confirming) app.confirm('');
