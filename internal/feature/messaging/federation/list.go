@@ -25,7 +25,7 @@ const (
 // of any other organization would put a conversation that is not the peer's under the peer's keys.
 func (p *peer) adoptState(state wire.Space) (wire.Space, bool) {
 	state.External, state.Unreachable = true, false
-	if u := state.Unread; u != nil && (u.Threads == nil || u.Mentions == nil || len(u.Threads)+len(u.Mentions) > 4*wire.MaxUnread) {
+	if u := state.Unread; u != nil && (u.Threads == nil || u.Mentions == nil || len(u.Threads)+len(u.Mentions)+len(u.Followed) > 6*wire.MaxUnread) {
 		state.Unread = nil
 	}
 	validTitle := state.Title == nil || wire.IsAccount(state.Title.Sender) && wire.IsKeyOf(state.Title.Content.Key, p.domain) && len(state.Title.Content.Data) <= wire.MaxTitleBytes

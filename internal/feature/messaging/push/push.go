@@ -225,8 +225,12 @@ func (s *Service) selectDeliveries(ctx context.Context, notices map[string][]not
 			if err != nil {
 				return err
 			}
+			followers, err := readFollowers(tx, space, batch)
+			if err != nil {
+				return err
+			}
 			for _, to := range subscribers {
-				message, ok := selectMessage(space, batch, to)
+				message, ok := selectMessage(space, batch, followers, to)
 				if !ok || s.cfg.IsActive(to.account) {
 					continue
 				}
@@ -242,12 +246,28 @@ func (s *Service) selectDeliveries(ctx context.Context, notices map[string][]not
 	return deliveries, err
 }
 
+// readFollowers returns the followers of each thread that has a new reply.
+func readFollowers(tx *store.Tx, space string, notices []notice) (followers map[int64][]string, err error) {
+	followers = map[int64][]string{}
+	for _, n := range notices {
+		if _, known := followers[n.thread]; n.thread != 0 && !known {
+			if followers[n.thread], err = spaces.ReadThreadFollowers(tx, space, n.thread); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return followers, nil
+}
+
 // selectMessage returns the newest unread message that the subscriber wants to be notified of,
 // preferring a mention. A sender has read their own message.
-func selectMessage(space string, notices []notice, to subscriber) (selected wire.PushMessage, ok bool) {
+func selectMessage(space string, notices []notice, followers map[int64][]string, to subscriber) (selected wire.PushMessage, ok bool) {
 	for _, n := range notices {
 		mention := slices.Contains(n.mentions, to.account) || slices.Contains(n.mentions, wire.MentionAll)
 		if n.sequence <= to.read || to.notify != "all" && (to.notify != "mentions" || !mention) {
+			continue
+		}
+		if n.thread != 0 && !mention && !slices.Contains(followers[n.thread], to.account) {
 			continue
 		}
 		if message := (wire.PushMessage{Space: space, Sequence: n.sequence, Thread: n.thread, Mention: mention}); supersedes(message, selected) {

@@ -151,10 +151,15 @@ func (f *fixture) subscribe(account, device string) {
 
 func (f *fixture) send(mentions ...string) wire.Message {
 	f.Helper()
+	return f.sendReply(0, mentions...)
+}
+
+func (f *fixture) sendReply(thread int64, mentions ...string) wire.Message {
+	f.Helper()
 	space, err := f.spaces.Spaces.Get(f.Context(), alice, spaceID)
 	must.Succeed(f, err)
 	content := wire.Sealed{Key: "kms://example.org/keys/" + spaceID, Data: []byte("ciphertext")}
-	m, err := f.spaces.Messages.Send(f.Context(), alice, spaceID, wire.NewMessage{ID: rand.Text(), Epoch: space.Epoch, Content: content, Mentions: mentions})
+	m, err := f.spaces.Messages.Send(f.Context(), alice, spaceID, wire.NewMessage{ID: rand.Text(), Epoch: space.Epoch, Thread: thread, Content: content, Mentions: mentions})
 	must.Succeed(f, err)
 	return m
 }
@@ -170,6 +175,21 @@ func (f *fixture) expect(why string, paths ...string) {
 		f.Errorf("%s: got requests %q, want %q", why, f.paths, paths)
 	}
 	f.paths = nil
+}
+
+func TestRepliesReachFollowers(t *testing.T) {
+	each(t, func(f *fixture) {
+		f.subscribe(bob, "phone")
+		thread := f.send().Sequence
+		f.expect("the first message", "/phone")
+		f.sendReply(thread)
+		f.expect("not following")
+		f.sendReply(thread, bob)
+		f.expect("mentioned", "/phone")
+		must.Succeed(f, f.spaces.Spaces.MarkThread(f.Context(), bob, spaceID, wire.ReadMark{Thread: thread, Follow: new(true)}))
+		f.sendReply(thread)
+		f.expect("following", "/phone")
+	})
 }
 
 func TestRecipients(t *testing.T) {

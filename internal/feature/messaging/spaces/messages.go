@@ -56,6 +56,9 @@ func (t *transaction) countReply(thread int64) error {
 	if root.Thread != 0 || root.Kind != wire.Text {
 		return wire.Errorf(wire.CodeBadRequest, "a thread starts at a text message that is not a reply")
 	}
+	if err := t.followOnReply(root); err != nil {
+		return err
+	}
 	counted := root
 	counted.Replies++
 	_, err = t.replaceMessage(root, counted)

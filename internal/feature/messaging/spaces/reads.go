@@ -61,6 +61,9 @@ func (s Spaces) MarkThread(ctx context.Context, actor, id string, in wire.ReadMa
 		if err := w.moveThread(in); err != nil {
 			return err
 		}
+		if err := t.changeFollowing(in); err != nil {
+			return err
+		}
 		unread, omitted, err := readUnread(t.Tx, t.space, actor)
 		if err != nil {
 			return err
@@ -175,6 +178,9 @@ func (t *transaction) finishReadChange(before int64) error {
 // deleteFormerReads deletes the read state of the accounts that have left a space for good.
 func deleteFormerReads(tx *store.Tx, space string) error {
 	if _, err := tx.Exec(deleteFormerPositions, space, space, space); err != nil {
+		return err
+	}
+	if _, err := tx.Exec(deleteFormerFollows, space, space, space); err != nil {
 		return err
 	}
 	_, err := tx.Exec(deleteFormerMentions, space, space, space)

@@ -49,6 +49,9 @@ func readUnread(tx *store.Tx, space wire.Space, account string) (out wire.Unread
 	if err != nil {
 		return out, nil, err
 	}
+	if out.Followed, err = readFollowedThreads(tx, space, account); err != nil {
+		return out, nil, err
+	}
 	first := space.Sequence + 1
 	for _, thread := range threads {
 		first = min(first, thread.First)
@@ -66,7 +69,7 @@ func readUnread(tx *store.Tx, space wire.Space, account string) (out wire.Unread
 	}
 	for i, thread := range threads {
 		isInThread := func(m wire.UnreadMention) bool { return m.Thread == thread.Thread }
-		if i < wire.MaxUnread || thread.Thread == 0 || slices.ContainsFunc(out.Mentions, isInThread) {
+		if i < wire.MaxUnread || thread.Thread == 0 || slices.Contains(out.Followed, thread.Thread) || slices.ContainsFunc(out.Mentions, isInThread) {
 			out.Threads = append(out.Threads, thread)
 		} else {
 			omitted = append(omitted, thread)

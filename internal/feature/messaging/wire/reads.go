@@ -12,8 +12,9 @@ const (
 
 // Unread is what a member has not read in a space. It excludes the member's own messages.
 type Unread struct {
-	Threads  []UnreadThread  `json:"threads" nullable:"false" doc:"The 200 most recently active threads, and those of the mentions."`
+	Threads  []UnreadThread  `json:"threads" nullable:"false" doc:"The 200 most recently active threads, the followed ones, and those of the mentions."`
 	Mentions []UnreadMention `json:"mentions" nullable:"false" doc:"The latest 200."`
+	Followed []int64         `json:"followed,omitzero" required:"false" nullable:"false" doc:"The 200 most recently active threads that you follow. If absent, as in a direct space, you follow all."`
 }
 
 // UnreadThread summarizes the unread messages of a thread.
@@ -36,4 +37,5 @@ type ReadMark struct {
 	Read     int64   `json:"read,omitempty" minimum:"0" doc:"Marks the thread as read up to this sequence number."`
 	Unread   int64   `json:"unread,omitempty" minimum:"0" doc:"Marks the thread as unread from this sequence number on."`
 	Mentions []int64 `json:"mentions,omitempty" maxItems:"200" doc:"Marks these mentions as read, without the messages before them."`
+	Follow   *bool   `json:"follow,omitempty" doc:"Starts or stops following a thread of a group."`
 }

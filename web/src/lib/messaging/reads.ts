@@ -21,6 +21,8 @@ export class Reads {
   private readonly services: Services;
   private readonly path: string;
   private readonly arrivals = new Map<number, Arrival>();
+  /** The threads that a message after `state` has made the account follow, with its version. */
+  private readonly joinedThreads = new Map<number, number>();
   private readonly marks: Map<number, Mark>;
   /** The marks that have waited so long that the appliance may have been restored from a backup. */
   private unverified: Map<number, Mark>;
@@ -55,6 +57,24 @@ export class Reads {
     return this.state.unread !== undefined;
   }
 
+  /** False if the account follows all threads, as in a direct space. */
+  get canFollow(): boolean {
+    return this.state.unread?.followed !== undefined;
+  }
+
+  isFollowing(thread: number): boolean {
+    return thread === 0 || this.joinedThreads.has(thread) || (this.state.unread?.followed?.includes(thread) ?? true);
+  }
+
+  setFollowing(thread: number, follow: boolean): Promise<void> {
+    return this.enqueueWrite(() => this.services.transport.call('PATCH', `${this.path}/settings/read`, { thread, follow }));
+  }
+
+  /** Returns the unread threads that the account follows, or that have an unread mention of it. */
+  listRelevantThreads(): wire.UnreadThread[] {
+    return this.snapshot.threads.filter(({ thread }) => this.isFollowing(thread) || this.hasMention(thread));
+  }
+
   findThread(thread: number): wire.UnreadThread | undefined {
     return this.snapshot.threads.find((entry) => entry.thread === thread);
   }
@@ -65,9 +85,9 @@ export class Reads {
     return entry ? entry.first - 1 : [...this.arrivals.keys()].reduce((a, b) => Math.max(a, b), this.state.sequence);
   }
 
-  /** Counts in one thread, or in the whole space. A result above 99 is a lower bound. */
+  /** Counts in one thread, or in all relevant ones. A result above 99 is a lower bound. */
   countUnread(thread?: number): number {
-    return this.snapshot.threads.reduce((sum, entry) => sum + (entry.thread === (thread ?? entry.thread) ? entry.count : 0), 0);
+    return thread === undefined ? this.listRelevantThreads().reduce((sum, { count }) => sum + count, 0) : this.findThread(thread)?.count ?? 0;
   }
 
   hasMention(thread?: number): boolean {
@@ -125,10 +145,11 @@ export class Reads {
     });
   }
 
-  noteMessage({ sequence, version, thread = 0, kind, sender, accounts, revision, created }: wire.Message): void {
+  noteMessage({ sequence, version, thread = 0, replies, kind, sender, accounts, revision, created }: wire.Message): void {
     const { account } = this.services.backend;
     if (!this.services.backend.tracksThreads) return;
     if (sequence > this.latest.sequence) this.latest = { sequence, createdAt: Date.parse(created) };
+    if (sender === account && (thread > 0 || replies === 1)) this.joinThread(thread || sequence, version);
     if (version <= (this.arrivals.get(sequence)?.version ?? this.state.version) || sender === account) return;
     const mention = kind === 'text' && includesAccount(accounts ?? [], account);
     this.arrivals.set(sequence, { sequence, version, thread, mention });
@@ -147,10 +168,18 @@ export class Reads {
   /** Discards all that is known beyond an earlier state. Marks stay if their messages still exist. */
   rewind(state: wire.Space): void {
     this.arrivals.clear();
+    this.joinedThreads.clear();
     this.unverified = new Map([...this.marks, ...this.unverified]);
     this.latest = readLatest(state);
     this.adoptState(state);
     if (this.marks.size > 0) this.scheduleSync();
+  }
+
+  /** Predicts what the appliance does at an own reply, and at the first reply to an own message. The next state decides. */
+  private joinThread(thread: number, version: number): void {
+    if (version <= this.state.version || this.isFollowing(thread)) return;
+    this.joinedThreads.set(thread, version);
+    this.scheduleSync();
   }
 
   private enqueueWrite(write: () => Promise<void>): Promise<void> {
@@ -212,12 +241,13 @@ export class Reads {
   }
 
   private adoptState(state: wire.Space): void {
-    const before = this.computed && JSON.stringify([this.computed, this.isPerThread]);
+    const before = this.computed && JSON.stringify([this.computed, this.isPerThread, this.joinedThreads.size]);
     this.state = state;
     if (state.sequence > this.latest.sequence) this.latest = readLatest(state);
     for (const { sequence, version } of this.arrivals.values()) if (version <= state.version) this.arrivals.delete(sequence);
+    for (const [thread, version] of this.joinedThreads) if (version <= state.version) this.joinedThreads.delete(thread);
     this.computed = null;
-    if (!before || before !== JSON.stringify([this.snapshot, this.isPerThread])) this.services.changed();
+    if (!before || before !== JSON.stringify([this.snapshot, this.isPerThread, this.joinedThreads.size])) this.services.changed();
   }
 
   private invalidate(): void {

@@ -79,6 +79,7 @@ export function computeUnread(state: wire.Space, arrivals: Iterable<Arrival>, ma
     return !mark || (sequence > mark.read && !mark.mentions.includes(sequence));
   };
   return {
+    ...summary,
     threads: [...threads.values()].sort((a, b) => b.last - a.last),
     mentions: [...mentions.values()].filter(isUnread).sort((a, b) => b.sequence - a.sequence),
   };

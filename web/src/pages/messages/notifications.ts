@@ -25,7 +25,7 @@ export function shouldNotify(app: Shell, client: MessagingClient, space: Space, 
   const { notify, members } = space.info;
   const { call } = message.content ?? {};
   if (call && (call.kind !== 'card' || members <= maxRingingMembers)) return false; // the call has its own alerts
-  const wanted = notify === 'all' || (notify === 'mentions' && isNotified(message.accounts, client.account));
+  const wanted = isNotified(message.accounts, client.account) ? notify !== 'none' : notify === 'all' && space.reads.isFollowing(message.thread);
   const attended = document.hasFocus() && app.navigation.view === 'messages';
   const unread = message.sender !== client.account && message.sequence >= (space.reads.findThread(message.thread)?.first ?? Infinity);
   return wanted && unread && !attended && message.kind === 'text' && !client.statuses.isSilenced();

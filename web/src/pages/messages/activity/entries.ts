@@ -18,11 +18,11 @@ export function listMentions(spaces: readonly Space[]): Entry[] {
 
 /** Omits muted spaces. */
 export function listThreads(spaces: readonly Space[]): Entry[] {
-  return spaces.flatMap((space) => space.reads.snapshot.threads.filter(({ thread }) => thread > 0 && space.info.notify !== 'none')
+  return spaces.flatMap((space) => space.reads.listRelevantThreads().filter(({ thread }) => thread > 0 && space.info.notify !== 'none')
     .map(({ thread, last, count }) => ({ space, thread, sequence: last, replies: count })));
 }
 
-/** Counts the mentions, and the other threads of the spaces that notify of all messages. */
+/** Counts the mentions, and the followed threads without one. */
 export function countActivity({ spaces }: MessagingClient): number {
-  return listMentions(spaces).length + listThreads(spaces).filter(({ space, thread }) => space.info.notify === 'all' && !space.reads.hasMention(thread)).length;
+  return listMentions(spaces).length + listThreads(spaces).filter(({ space, thread }) => (space.reads.canFollow || space.info.notify === 'all') && !space.reads.hasMention(thread)).length;
 }

@@ -26,7 +26,7 @@ import { Announcer, ExternalBanner } from './notices';
 import { PolicyBanners } from './policies';
 import { Pane } from './pane';
 import { useLoadRecovery } from './recovery';
-import { UnreadThreadsBanner } from './unread';
+import { FollowButton, UnreadThreadsBanner } from './unread';
 
 const membersRetryMs = 5000;
 
@@ -103,15 +103,16 @@ function ThreadPanel({ space, thread, target, onClose }: ConversationProps & { o
   useLayoutEffect(() => {
     if (!hasTouchKeyboard()) input.current?.focus();
   }, []);
-  return <SidePanel title={m('thread')} onClose={onClose}><Pane viewport={viewport} threads={null} target={target} input={input} /></SidePanel>;
+  const control = <FollowButton space={space} thread={thread} />;
+  return <SidePanel title={m('thread')} control={control} onClose={onClose}><Pane viewport={viewport} threads={null} target={target} input={input} /></SidePanel>;
 }
 
-function SidePanel({ title, children, onClose }: { title: string; children: ComponentChildren; onClose(): void }): VNode {
+function SidePanel({ title, control, children, onClose }: { title: string; control?: VNode; children: ComponentChildren; onClose(): void }): VNode {
   const closeButton = useRef<HTMLButtonElement>(null);
   useLayoutEffect(() => closeButton.current?.focus(), []);
   return (
     <div class="msg-panel" onKeyDown={(e) => e.key === 'Escape' && !isComposing(e) && onClose()}>
-      <header class="msg-bar"><h2>{title}</h2><IconButton ref={closeButton} icon="close" label={t('control.close')} action="close-panel" onClick={onClose} /></header>
+      <header class="msg-bar"><h2>{title}</h2>{control}<IconButton ref={closeButton} icon="close" label={t('control.close')} action="close-panel" onClick={onClose} /></header>
       {children}
     </div>
   );

@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import type { Space } from '../../../lib/messaging/space';
+import { Button } from '../../../ui/components/button';
 import { activityText } from '../../../ui/text/activity';
 import { m } from '../../../ui/text/messaging';
 import { runAction, useMessaging, useSelector } from '../context';
@@ -16,11 +17,23 @@ export function MentionMark({ space, thread }: { space: Space; thread: number })
   return mentioned ? <span class="msg-badge mention" role="img" aria-label={m('mentionsYou')} title={m('mentionsYou')}>@</span> : null;
 }
 
+/** An own message without replies has no button, because the first reply makes its author follow. */
+export function FollowButton({ space, thread }: { space: Space; thread: number }): VNode | null {
+  const messaging = useMessaging();
+  const { isOffered, isFollowing } = useSelector(({ account }) => {
+    const root = space.timeline().find(thread);
+    return { isOffered: space.reads.canFollow && (root?.sender !== account || root.replies > 0), isFollowing: space.reads.isFollowing(thread) };
+  });
+  if (!isOffered) return null;
+  const verb = isFollowing ? 'unfollow' : 'follow';
+  return <Button small action={`${verb}-thread`} onClick={() => void runAction(messaging, space.reads.setFollowing(thread, !isFollowing))}>{activityText(verb)}</Button>;
+}
+
 /** Opens the oldest unread thread, preferring one with a mention. */
 export function UnreadThreadsBanner({ space, openThread }: { space: Space; openThread: number }): VNode | null {
   const messaging = useMessaging();
   const { count, next } = useSelector(() => {
-    const roots = space.reads.snapshot.threads.map(({ thread }) => thread).filter((thread) => thread !== 0 && thread !== openThread);
+    const roots = space.reads.listRelevantThreads().map(({ thread }) => thread).filter((thread) => thread !== 0 && thread !== openThread);
     return { count: roots.length, next: roots.findLast((thread) => space.reads.hasMention(thread)) ?? roots.at(-1) };
   });
   if (!next) return null;
