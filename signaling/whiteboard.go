@@ -22,6 +22,8 @@ const (
 	maxCursorBytes           = 16 << 10
 	// cursorFramesPerSecond bounds a meeting's fan-out, which is quadratic in the number of subscribers.
 	cursorFramesPerSecond = 10_000
+	// presentationElement names the transient entries with which a host presents the whiteboard.
+	presentationElement = "presentation"
 )
 
 // optionalFeatures is implemented by a Config.Accounts whose organizations can turn features on.
@@ -164,10 +166,13 @@ func (w *roomWhiteboards) writeEntries(sess *Session, q *wire.WhiteboardWrite) *
 		free -= other.Bytes()
 	}
 	free = max(0, min(free, maxNodeWhiteboardBytes-int(nodeBytes.Load()))) // concurrent rooms can exceed it by one write each
+	presents := q.Transient && q.Entries[0].Element == presentationElement
 	switch {
+	case presents && sess.principal.Role != wire.RoleHost:
+		return refuse(wire.Forbidden, "only a host can present the whiteboard", "")
 	case !subscriber.writes.AllowN(time.Now(), whiteboard.Measure(q.Entries...)):
 		return &wire.Error{Code: wire.RateLimited, Message: "too many whiteboard changes", RetryAfterMs: 200}
-	case q.Transient && !w.cursors.AllowN(time.Now(), len(w.subscribers)):
+	case q.Transient && !presents && !w.cursors.AllowN(time.Now(), len(w.subscribers)):
 		return nil
 	case !q.Transient && !log.Append(q.Entries, free):
 		return refuse(wire.TooLarge, "the whiteboard, or the node's memory for whiteboards, is full", "delete some elements")
@@ -182,6 +187,9 @@ func (w *roomWhiteboards) writeEntries(sess *Session, q *wire.WhiteboardWrite) *
 	}
 	event.Entries, event.Transient = q.Entries, q.Transient
 	w.relayEvent(sess, &event, true)
+	if presents {
+		w.relayEvent(sess, &event, false)
+	}
 	return nil
 }
 

@@ -51,3 +51,17 @@ func TestWhiteboardRefusesImagesButNotTheirDeletion(t *testing.T) {
 	host.refused(wire.Forbidden, newWhiteboardWrite("image.0", 1000))
 	must[*wire.WhiteboardWriteOK](host, newWhiteboardWrite("image.0", 300))
 }
+
+func TestWhiteboardIsPresentedByHostsToThoseWhoHaveNotOpenedIt(t *testing.T) {
+	w := newWorld(t, func(c *Config) { c.Accounts = optedInAccounts{} })
+	host, ann := w.member("Host", true), w.member("Ann", false)
+	must[*wire.WhiteboardReadOK](ann, &wire.WhiteboardRead{Peek: true})
+	cursor, presentation := newWhiteboardWrite("cursor", 4), newWhiteboardWrite(presentationElement, 4)
+	cursor.Transient, presentation.Transient = true, true
+	ann.refused(wire.Forbidden, presentation)
+	must[*wire.WhiteboardWriteOK](host, cursor)
+	must[*wire.WhiteboardWriteOK](host, presentation)
+	if got := see[*wire.WhiteboardChanged](ann).Entries[0].Element; got != presentationElement {
+		t.Errorf("relayed the element %q", got)
+	}
+}

@@ -24,6 +24,10 @@ interface BoardProps {
   readonly hint: string;
   readonly readOnly: boolean;
   readonly allowsImages: boolean;
+  /** False if the user has not opened it, and may be typing elsewhere. */
+  readonly takesFocus?: boolean;
+  /** Renders a row below the header. */
+  renderBar?(editor: Editor): VNode;
   findName(sender: string): string;
   onClose(): void;
 }
@@ -39,7 +43,7 @@ export const listExports = ({ replica }: BoardSession, title: string) => (['png'
   action: `board-${format}`, label: w(`export.${format}`), run: () => void exportBoard(replica, title, format).catch(() => showToast(w('exportFailed'), 'danger')),
 }));
 
-export function Board({ session, title, hint, readOnly, allowsImages, findName, onClose }: BoardProps): VNode {
+export function Board({ session, title, hint, readOnly, allowsImages, takesFocus = true, renderBar, findName, onClose }: BoardProps): VNode {
   const editor = useMemo(() => new Editor(session), [session]);
   const root = useRef<HTMLElement>(null);
   const { draft, editing } = useStore(editor.store);
@@ -68,8 +72,9 @@ export function Board({ session, title, hint, readOnly, allowsImages, findName, 
         {mayExport() && !session.restrictions.noDownloads && <MenuButton icon="download" label={w('export')} action="board-export" entries={() => listExports(session, title)} />}
         <IconButton icon="close" label={w('close')} action="board-close" onClick={onClose} />
       </header>
+      {renderBar?.(editor)}
       <div class="wb-body">
-        <Surface editor={editor} findName={findName} />
+        <Surface editor={editor} takesFocus={takesFocus} findName={findName} />
         {session.replica.elements.length === 0 && !draft && !editing && !problem && <p class="wb-hint">{session.isLoaded ? hint : w('loading')}</p>}
         <div role="status">{problem && <p class="wb-problem">{problem}</p>}</div>
         <p class="wb-announcement" role="status">{!editing && selected.length === 1 && selected.map(({ kind, text }) => `${w(`tool.${kind}`)} ${text}`)}</p>

@@ -49,8 +49,20 @@ export class Camera extends Signal<{ x: number; y: number; zoom: number }> {
   }
 
   revealBox(box: Box): void {
+    const area = this.measureArea();
+    if (area && !containsBox(area, box)) this.fitBox(box);
+  }
+
+  /** Returns the visible area, or null while the surface is hidden. */
+  measureArea(): Box | null {
     const [{ left, top, width, height }, { zoom }] = [this.surface!.getBoundingClientRect(), this.get()];
-    if (width > 0 && !containsBox([...this.locatePoint([left, top]), width / zoom, height / zoom], box)) this.fitBox(box);
+    return width > 0 ? [...this.locatePoint([left, top]), width / zoom, height / zoom] : null;
+  }
+
+  /** Shows all of another user's visible area. */
+  showArea([x, y, width, height]: Box): void {
+    const { clientWidth, clientHeight } = this.surface?.clientWidth ? this.surface : document.documentElement;
+    if (width > 0 && height > 0) this.moveTo(x + width / 2, y + height / 2, clamp(Math.min(clientWidth / width, clientHeight / height), minZoom, maxZoom));
   }
 
   private moveTo(x: number, y: number, zoom: number): void {

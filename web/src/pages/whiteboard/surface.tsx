@@ -44,7 +44,7 @@ function Selection({ editor, zoom }: { editor: Editor; zoom: number }): VNode {
   );
 }
 
-export function Surface({ editor, findName }: { editor: Editor; findName(sender: string): string }): VNode {
+export function Surface({ editor, takesFocus, findName }: { editor: Editor; takesFocus: boolean; findName(sender: string): string }): VNode {
   const { camera, session: { replica, cursors, isLoaded } } = editor;
   const { x, y, zoom } = useStore(camera);
   const { draft, dragged, editing } = editor.store.get();
@@ -52,7 +52,7 @@ export function Surface({ editor, findName }: { editor: Editor; findName(sender:
   const pointers = useMemo(() => new Pointers(editor), [editor]);
   useLayoutEffect(() => {
     camera.surface = surface.current;
-    camera.surface?.focus();
+    if (takesFocus) camera.surface?.focus();
     return () => pointers.shareCursor(null);
   }, [camera]);
   useLayoutEffect(() => camera.revealBox(editor.measureBoard()), [camera, isLoaded]);

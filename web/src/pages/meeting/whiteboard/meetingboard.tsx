@@ -13,6 +13,8 @@ import { t } from '../../../ui/i18n';
 import { w } from '../../../ui/text/whiteboard';
 import { Board, listExports } from '../../whiteboard/board';
 import type { ViewProps } from '../viewprops';
+import type { Presentation } from './presentation';
+import { PresenterBar } from './presenterbar';
 import { isBoardOpen } from './visibility';
 
 interface OpenSession { readonly session: BoardSession; readonly channel: MeetingChannel; close(): void }
@@ -64,7 +66,7 @@ function BreakoutExport({ session, breakout }: { session: BoardSession; breakout
   );
 }
 
-export function MeetingBoard(props: ViewProps): VNode {
+export function MeetingBoard({ presentation, ...props }: ViewProps & { presentation: Presentation }): VNode {
   const [{ session, channel }, isOpen, { app, state }] = [useSession(props), useStore(isBoardOpen), props];
   const findName = (id: string): string => state.people.find((person) => person.id === id)?.name ?? '';
   return (
@@ -72,7 +74,8 @@ export function MeetingBoard(props: ViewProps): VNode {
       {mayExport() && <BreakoutExport session={session} breakout={state.breakout} />}
       {isOpen && (
         <Board key={state.breakout} session={session} title={t('board.title')} hint={w(state.breakout ? 'hint.breakout' : 'hint.meeting')}
-          allowsImages={app.account.allows('files')} readOnly={!channel.mayDraw} findName={findName} onClose={closeBoard} />
+          allowsImages={app.account.allows('files')} readOnly={!channel.mayDraw} findName={findName} onClose={closeBoard} takesFocus={!presentation.get()}
+          renderBar={(editor) => <PresenterBar presentation={presentation} editor={editor} mayPresent={state.role === 'host' && !editor.readOnly} findName={findName} />} />
       )}
     </>
   );

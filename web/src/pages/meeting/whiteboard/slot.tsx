@@ -1,8 +1,9 @@
-// Tells the user that the whiteboard is in use, and loads it when it is needed.
+// Tells the user that the whiteboard is in use, opens it when a host presents, and loads it when it is needed.
 
 import './slot.css';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { MeetingChannel } from '../../../lib/whiteboard/meetingchannel';
 import { readTabKey } from '../../../lib/whiteboard/tabkey';
 import type { ServerEvent } from '../../../lib/wire';
 import { Button, IconButton } from '../../../ui/components/button';
@@ -11,6 +12,7 @@ import { LoadError, lazy } from '../../../ui/components/lazy';
 import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/whiteboardentry';
 import type { ViewProps } from '../viewprops';
+import { Presentation } from './presentation';
 import { isBoardOpen } from './visibility';
 
 /** From this epoch on, entries must be encrypted again for new members, also if no host is present. */
@@ -32,6 +34,25 @@ function useHasContent({ app: { room }, state: { breakout, link, me } }: ViewPro
   return usedIn === breakout;
 }
 
+/** A whiteboard that a presentation has opened closes with it, unless the user is working in it. A new screen share ends the presentation. */
+function usePresentation({ app, state: { breakout, people } }: ViewProps): Presentation {
+  const isHost = (participant: string): boolean => app.state.people.some(({ id, role }) => id === participant && role === 'host');
+  const presentation = useMemo(() => new Presentation(new MeetingChannel(app.room, app.store), isHost), [breakout]);
+  useLayoutEffect(() => presentation.close, [presentation]);
+  const id = useStore(presentation, (current) => current?.id);
+  const hasOpened = useRef(false);
+  useLayoutEffect(() => {
+    if (!id && hasOpened.current && !document.activeElement?.closest('.wb')) isBoardOpen.set(false);
+    hasOpened.current = !!id && (hasOpened.current || !isBoardOpen.get());
+    if (id) isBoardOpen.set(true);
+  }, [id]);
+  const isScreenShared = people.some(({ tracks }) => tracks.some(({ source }) => source === 'screen'));
+  useLayoutEffect(() => {
+    if (isScreenShared) presentation.stop();
+  }, [isScreenShared]);
+  return presentation;
+}
+
 export function WhiteboardSlot(props: ViewProps): VNode {
   const { breakout, role, me, people, encryption } = props.state;
   const hasCopy = useMemo(() => readTabKey(props.state) !== null, [breakout, me]);
@@ -41,19 +62,22 @@ export function WhiteboardSlot(props: ViewProps): VNode {
     if (isOpen) setNoticedIn(breakout);
   }, [isOpen, breakout]);
   useLayoutEffect(() => () => isBoardOpen.set(false), []);
+  const presentation = usePresentation(props);
+  const presenterId = useStore(presentation, (current) => current?.presenter);
+  const presenter = people.find(({ id }) => id === presenterId);
   const keepsCopy = useRef(false);
   const replacesHost = encryption.epoch >= firstRenewalEpoch && !people.some((person) => person.role === 'host');
   keepsCopy.current ||= isOpen || hasCopy || (hasContent && (role === 'host' || replacesHost)); // the copies restore the whiteboard after a failover
   return (
     <>
-      {hasContent && !isOpen && noticedIn !== breakout && (
+      {!isOpen && (presenter || (hasContent && noticedIn !== breakout)) && (
         <div class="strip board-strip">
-          <Icon name="board" /><span role="alert">{t('board.inUse')}</span>
+          <Icon name="board" /><span role="alert">{presenter ? t('board.presentedBy', { name: presenter.name }) : t('board.inUse')}</span>
           <Button small variant="primary" action="open-board" onClick={() => isBoardOpen.set(true)}>{t('board.open')}</Button>
-          <IconButton icon="close" label={t('control.close')} onClick={() => setNoticedIn(breakout)} />
+          {!presenter && <IconButton icon="close" label={t('control.close')} onClick={() => setNoticedIn(breakout)} />}
         </div>
       )}
-      {keepsCopy.current && <MeetingBoard {...props} />}
+      {keepsCopy.current && <MeetingBoard {...props} presentation={presentation} />}
     </>
   );
 }

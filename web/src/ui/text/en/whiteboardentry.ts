@@ -1,6 +1,11 @@
 export default {
   'board.inUse': 'The whiteboard is in use.',
   'board.open': 'Open',
+  'board.present': 'Present',
+  'board.presentHelp': 'Show the whiteboard to everyone.',
+  'board.presenting': 'You are presenting. Everyone follows your view.',
+  'board.stopPresenting': 'Stop presenting',
+  'board.presentedBy': '{name} is presenting the whiteboard.',
   'board.new': 'New whiteboard',
   'board.name': 'Name',
   'board.create': 'Create',
