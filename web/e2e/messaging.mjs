@@ -91,7 +91,7 @@ export class Device {
   }
 
   async openSpace(title) {
-    await (await this.see('.msg-space', title)).click()
+    await (await this.see('.msg-space .msg-name', title)).click()
     await this.see('.msg-who h2', title)
   }
 

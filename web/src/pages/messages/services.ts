@@ -8,6 +8,7 @@ import { notifyOfMessage } from './notifications';
 import { reportPresence } from './presence/reporter';
 import { followPush } from './pushsetup';
 import type { Shell } from './shell';
+import { noteLastMessage } from './sidebar/lastmessages';
 import { resumeWhiteboards } from './whiteboard/resume';
 
 /** `signal` aborts when the client closes, as at sign-out. */
@@ -20,5 +21,6 @@ export const services: readonly Service[] = [
   refreshScheduleOnConnect,
   reportPresence,
   resumeWhiteboards,
+  (_app, client) => client.on('message', noteLastMessage),
   (app, client) => client.on('message', (space, message, isNew) => { if (isNew) void notifyOfMessage(app, client, space, message); }),
 ];

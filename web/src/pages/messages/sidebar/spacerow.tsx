@@ -10,6 +10,7 @@ import { needsAttention } from '../notifications';
 import { BotTag, ExternalTag, PresenceAvatar } from '../people/labels';
 import { titleOf } from '../people/names';
 import { pathOfSpace } from '../route';
+import { LastMessage, LastTime } from './excerpt';
 
 export const SpaceRow = memoByContent(({ space, isSelected }: { space: Space; isSelected: boolean }) => {
   const { app } = useMessaging();
@@ -24,14 +25,22 @@ export const SpaceRow = memoByContent(({ space, isSelected }: { space: Space; is
     <li>
       <Link app={app} href={pathOfSpace(space.id)} class={joinClasses('msg-space', unread > 0 && !muted && 'unread')} aria-current={isSelected ? 'page' : 'false'}>
         <PresenceAvatar name={title} account={peer} />
-        <span class="msg-name">{title}</span>
-        <BotTag account={peer} />
-        {external && <ExternalTag />}
-        {muted && <Indicator class="msg-muted" label={m('muted')}><Icon name="soundOff" /></Indicator>}
-        {mentioned && <Indicator class="msg-badge mention" label={m('mentionsYou')}>@</Indicator>}
-        {unread > 0 && (
-          <Indicator class={joinClasses('msg-badge count', !needsAttention(space) && 'quiet')} label={m('unreadCount', { count })}>{count}</Indicator>
-        )}
+        <span class="msg-lines">
+          <span class="msg-tagged">
+            <span class="msg-name">{title}</span>
+            <BotTag account={peer} />
+            {external && <ExternalTag />}
+            <LastTime space={space} />
+          </span>
+          <span class="msg-tagged">
+            <LastMessage space={space} />
+            {muted && <Indicator class="msg-muted" label={m('muted')}><Icon name="soundOff" /></Indicator>}
+            {mentioned && <Indicator class="msg-badge mention" label={m('mentionsYou')}>@</Indicator>}
+            {unread > 0 && (
+              <Indicator class={joinClasses('msg-badge count', !needsAttention(space) && 'quiet')} label={m('unreadCount', { count })}>{count}</Indicator>
+            )}
+          </span>
+        </span>
       </Link>
     </li>
   );
