@@ -74,7 +74,7 @@ test('on a Mac, the shortcuts take Command and leave Control to the text field',
 
 test('no shortcut acts behind a dialog', options, async (t) => {
   const { page, keyboard, started } = await joinMuted(t)
-  // Like the prompt of an incoming call, it is not part of the meeting's state.
+  // Like a confirmation, it is not part of the meeting's state.
   await page.evaluate(() => {
     const dialog = document.body.appendChild(document.createElement('dialog'))
     dialog.tabIndex = -1

@@ -14,7 +14,7 @@ const server = new Server('[recording]\nenabled = true\n')
 const options = { timeout: 300_000 }
 let browser, link, alice, bob, bobsPhone, carol
 
-const openMessages = ({ page }) => page.locator('a[href="/messages"]:visible').first().click()
+const openMessages = ({ page }) => page.locator('.shell-nav a[href^="/messages"]:visible, a[href="/messages"]:visible').first().click()
 
 before(async () => {
   [browser, link] = await Promise.all([startTrustingChromium(), startLink(server), server.start()])

@@ -31,6 +31,8 @@ const parsePath = (path: string): Route => parseRoute(new URL(path, location.hre
 export class Navigation {
   /** The route on the screen. During a meeting, any view but `meeting` makes the meeting float. */
   readonly route = new Signal(parsePath(location.href));
+  /** The room that `joinCall` is entering, whose preview has nothing to ask. */
+  readonly connectingRoom = new Signal('');
   /** Set while the meeting is a direct call of only its two parties, which ends when either leaves. */
   isOneToOne = false;
   private readonly app: NavigationContext;
@@ -92,12 +94,25 @@ export class Navigation {
     const { app } = this;
     const { pathname, hash } = new URL(link, location.href);
     const { room } = parsePath(link);
-    if (!room || !pathname.startsWith('/m/') || !await this.visit(pathname + hash, options)) return false;
-    const needsChoice = !this.isInMeeting && await isOpenInOtherTab(room); // the preview offers to move the call
-    if (app.state.linkedRoom !== room) return false;
-    this.isCall = true;
-    if (!needsChoice) await app.join();
-    return this.isInMeeting && app.state.linkedRoom === room;
+    if (!room || !pathname.startsWith('/m/')) return false;
+    this.connectingRoom.set(room);
+    try {
+      if (!await this.visit(pathname + hash, options)) return false;
+      const needsChoice = !this.isInMeeting && await isOpenInOtherTab(room); // the preview offers to move the call
+      if (app.state.linkedRoom !== room) return false;
+      this.isCall = true;
+      if (!needsChoice) await app.join();
+      return this.isInMeeting && app.state.linkedRoom === room;
+    } finally {
+      if (this.connectingRoom.get() === room) this.connectingRoom.set('');
+    }
+  }
+
+  /** Abandons a call that is still connecting. */
+  cancelCall(): void {
+    this.connectingRoom.set('');
+    history.replaceState(null, '', this.pageUrl);
+    void this.show();
   }
 
   /** Leaves the meeting, with a notice that says why. */

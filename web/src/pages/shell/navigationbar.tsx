@@ -9,7 +9,9 @@ import type { IconName } from '../../ui/components/icon';
 import { t } from '../../ui/text/shell';
 import { Link } from '../account/link';
 import type { ViewProps } from '../meeting/viewprops';
+import { getPhone } from '../messages/calls/phone';
 import { useSelector } from '../messages/context';
+import { pathOfSpace } from '../messages/route';
 import type { Connection } from './connection';
 import { views } from './slots';
 import { countUnreadSpaces } from './unread';
@@ -19,8 +21,10 @@ type CountBadge = (client: MessagingClient) => number;
 
 export function NavigationBar({ app, state, connection: { messaging, isOff } }: ViewProps & { connection: Connection }): VNode {
   const current = app.navigation.view;
+  const attendance = messaging && current === 'meeting' ? getPhone(messaging.client).attendance : null;
+  const paths = attendance ? { ...viewPaths, messages: pathOfSpace(attendance.call.spaceId) } : viewPaths;
   const renderLink = (view: keyof typeof viewPaths, icon: IconName, count?: CountBadge): VNode => (
-    <Link app={app} href={viewPaths[view]} class="shell-link" title={t(`shell.${view}`)} aria-current={view === current ? 'page' : undefined}>
+    <Link app={app} href={paths[view]} class="shell-link" title={t(`shell.${view}`)} aria-current={view === current ? 'page' : undefined}>
       <span class="shell-icon"><Icon name={icon} /></span>
       <span class="shell-label">{t(view === 'activity' ? 'shell.activity.short' : `shell.${view}`)}</span>
       {messaging && count && <Badge count={count} />}

@@ -4,8 +4,10 @@ import type { VNode } from 'preact';
 import { browser, canChooseSpeaker } from '../../../lib/meeting/media';
 import { isAllowed } from '../../../lib/meeting/permissions';
 import { ErrorBoundary } from '../../../ui/components/boundary';
+import { Button } from '../../../ui/components/button';
 import { ErrorNotice, Notice } from '../../../ui/components/feedback';
 import { SiteHeader } from '../../../ui/components/header';
+import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/i18n';
 import type { Key } from '../../../ui/i18n';
 import { useScreen } from '../../../ui/screen';
@@ -20,14 +22,24 @@ const sources = ['microphone', 'camera'] as const;
 
 export function PreviewScreen({ app, state }: ViewProps): VNode {
   useScreen(nameMeeting(state));
+  const isConnecting = useStore(app.navigation.connectingRoom) === state.linkedRoom && !state.lobby && !state.retryInSeconds;
   return (
     <div class="page preview">
       <SiteHeader app={app}><AccountMenu app={app} /></SiteHeader>
       <main class="preview-body">
         <ErrorBoundary><SelfView app={app} state={state} /></ErrorBoundary>
-        <JoinForm app={app} state={state} />
+        {isConnecting ? <ConnectingCard app={app} state={state} /> : <JoinForm app={app} state={state} />}
         <ErrorBoundary><DeviceSection app={app} state={state} /></ErrorBoundary>
       </main>
+    </div>
+  );
+}
+
+function ConnectingCard({ app }: ViewProps): VNode {
+  return (
+    <div class="preview-card stack">
+      <h1>{t('pre.joining')}</h1>
+      <Button action="cancel-call" onClick={() => app.navigation.cancelCall()}>{t('control.cancel')}</Button>
     </div>
   );
 }

@@ -5,7 +5,6 @@ import type { VNode } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import type { MessagingClient } from '../../../lib/messaging/client';
 import { Button } from '../../../ui/components/button';
-import { Dialog } from '../../../ui/components/dialog';
 import { useStore } from '../../../ui/hooks';
 import { c } from '../../../ui/text/calls';
 import { callProgress } from '../../meeting/screen/call';
@@ -16,6 +15,7 @@ import { AccountAvatar } from '../people/photo';
 import { listParties } from './call';
 import { parseLink } from './link';
 import { getPhone } from './phone';
+import { CallPrompt } from './prompt';
 import { formatNames } from './summary';
 
 function describeIncoming(client: MessagingClient) {
@@ -25,7 +25,6 @@ function describeIncoming(client: MessagingClient) {
   return { space: space.id, sequence, sender, name: nameOf(client, sender), group: space.info.peer ? '' : titleOf(client, space), host: parseLink(card)?.foreignHost };
 }
 
-/** No button has the focus at first, so that a user who is typing does not answer by accident. */
 export function IncomingCall(): VNode | null {
   const { app, client } = useMessaging();
   const incoming = useSelector(describeIncoming);
@@ -35,9 +34,8 @@ export function IncomingCall(): VNode | null {
   const phone = getPhone(client);
   const call = phone.log.getCall(space, sequence);
   return (
-    <Dialog key={`${space}/${sequence}`} name="incoming-call" role="alertdialog" aria-describedby="call-caller" title={c('incoming')}
-      lightDismiss={false} initialFocus={['#call-caller']} onClose={() => phone.dismiss(call)}>
-      <div id="call-caller" class="call-caller" tabIndex={-1}>
+    <CallPrompt key={`${space}/${sequence}`} title={c('incoming')} onSilence={() => phone.dismiss(call)}>
+      <div class="call-caller">
         <AccountAvatar name={name} account={sender} />
         <strong dir="auto">{name}</strong>
         {isExternal(client, sender) && <ExternalTag account={sender} />}
@@ -47,10 +45,10 @@ export function IncomingCall(): VNode | null {
       </div>
       <div class="call-choices">
         <Button variant="danger" icon="leave" action="decline-call" onClick={() => phone.decline(call)}>{c('decline')}</Button>
-        <Button variant="primary" icon="telephone" action="answer-call" onClick={() => phone.answer(call, false)}>{c('answer')}</Button>
+        <Button variant="primary" icon="telephone" action="answer-call" accessKey="a" onClick={() => phone.answer(call, false)}>{c('answer')}</Button>
         {!host && <Button icon="camera" action="answer-with-video" onClick={() => phone.answer(call, true)}>{c('answerWithVideo')}</Button>}
       </div>
-    </Dialog>
+    </CallPrompt>
   );
 }
 

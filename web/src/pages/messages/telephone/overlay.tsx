@@ -4,17 +4,16 @@ import './telephone.css';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Button } from '../../../ui/components/button';
-import { Dialog } from '../../../ui/components/dialog';
 import { useStore } from '../../../ui/hooks';
 import { c } from '../../../ui/text/calls';
 import { d } from '../../../ui/text/dialpad';
 import { PhoneAvatar } from '../../meeting/participants/phoneavatar';
+import { CallPrompt } from '../calls/prompt';
 import { useMessaging, useSelector } from '../context';
 import { CallCard } from './card';
 import { VerificationBadge, nameParty } from './labels';
 import { getLine } from './line';
 
-/** No button has the focus at first, so that a user who is typing does not answer by accident. */
 export function IncomingTelephoneCall(): VNode | null {
   const { app, client } = useMessaging();
   const line = getLine(client);
@@ -22,9 +21,8 @@ export function IncomingTelephoneCall(): VNode | null {
   const isInMeeting = useStore(app.store, (state) => state.screen === 'meeting');
   if (!record) return null;
   return (
-    <Dialog key={record.id} name="incoming-call" role="alertdialog" aria-describedby="telephone-caller" title={d('incoming')}
-      lightDismiss={false} initialFocus={['#telephone-caller']} onClose={() => line.silence(record)}>
-      <div id="telephone-caller" class="call-caller" tabIndex={-1}>
+    <CallPrompt key={record.id} title={d('incoming')} onSilence={() => line.silence(record)}>
+      <div class="call-caller">
         <PhoneAvatar />
         <strong dir="auto">{nameParty(record)}</strong>
         {record.name && record.number && <bdi>{record.number}</bdi>}
@@ -33,9 +31,9 @@ export function IncomingTelephoneCall(): VNode | null {
       </div>
       <div class="call-choices">
         <Button variant="danger" icon="leave" action="decline-call" onClick={() => line.decline(record)}>{c('decline')}</Button>
-        <Button variant="primary" icon="telephone" action="answer-call" onClick={() => line.answer(record)}>{c('answer')}</Button>
+        <Button variant="primary" icon="telephone" action="answer-call" accessKey="a" onClick={() => line.answer(record)}>{c('answer')}</Button>
       </div>
-    </Dialog>
+    </CallPrompt>
   );
 }
 

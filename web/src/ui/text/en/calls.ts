@@ -13,6 +13,7 @@ export default {
   leavesMeeting: 'Answering leaves your current meeting.',
   answer: 'Answer',
   answerWithVideo: 'Answer with video',
+  silence: 'Silence',
   decline: 'Decline',
   calling: 'Calling {names}…',
   waitingFor: 'Waiting for {names} to connect…',

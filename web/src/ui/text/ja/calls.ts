@@ -15,6 +15,7 @@ export default {
   leavesMeeting: '応答すると、参加中の会議から退出します。',
   answer: '応答',
   answerWithVideo: 'ビデオで応答',
+  silence: '着信音を止める',
   decline: '辞退',
   calling: '呼び出し中：{names}',
   waitingFor: '接続待ち：{names}',
