@@ -38,6 +38,7 @@ export const suites = {
     'offline.test.mjs',
     'openspaces.test.mjs',
     'phonestage.test.mjs',
+    'dailyuse.test.mjs',
     'polls.test.mjs',
     'poornetwork.test.mjs',
     'shell.test.mjs',
