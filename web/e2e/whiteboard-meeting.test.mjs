@@ -229,7 +229,7 @@ test('the only participant reloads, also with an unsent change, and leaving eras
   await press(await joinMeeting(dan), 'open-board')
   await waitUntilSaved(dan)
   await network.setOffline(true)
-  await useTool(dan, 'line', [0, 100], [50, 100])
+  await useTool(dan, 'line', [0, 50], [50, 50])
   await waitUntilStored(dan, 4)
   const url = dan.page.url()
   await dan.page.goto('about:blank')
