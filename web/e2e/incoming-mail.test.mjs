@@ -64,6 +64,9 @@ test('mail reaches a space from the consent until the space is deleted (BT11)', 
   await alice.see('.mail-addresses li', '@example.org')
   assert.match(await deliver(address, '--data', `@${sample}`), /OK: queued/)
   await alice.row('（最終版）.csv')
+  const report = '<p><s>Monday</s> Friday<table><tr><th>Host<th>Errors<th>Warnings<tr><td><p>db1<td><td bgcolor=red>7</table>'
+  assert.match(await deliver(address, '--h-Subject', 'Nightly report', '--h-Content-Type', 'text/html', '--body', report), /OK: queued/)
+  assert.deepEqual(await (await alice.row('original.html')).locator('td').allTextContents(), ['db1', '', '7'])
   await review(alice, 'messages')
   await alice.act('New logo', 'message-menu', 'delete', 'confirm')
   await alice.see('.msg-tag', 'Webhook or email')
