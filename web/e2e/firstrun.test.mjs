@@ -1,3 +1,4 @@
+// @ts-check
 // A newcomer's first minutes: the binary without configuration, what it prints, and the visible controls.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -14,16 +15,24 @@ import { needsTool } from './require.mjs'
 import { openNewestRecording, useMenu } from './video.mjs'
 import { expectSameDrawing, openMeetingBoard, useTool } from './whiteboard.mjs'
 
+/** @typedef {import('playwright-core').Page} Page */
+/** @typedef {Device & { page: Page, name: string }} User */
+
 const server = { url: 'https://localhost:8443' }
 const data = mkdtempSync(join(tmpdir(), 'sotto-e2e-'))
 const small = { width: 320, height: 180, viewport: { width: 1100, height: 800 } }
 const output = { stdout: '', stderr: '' }
-let child, exited, browser
+/** @type {import('node:child_process').ChildProcessWithoutNullStreams} */
+let child
+/** @type {Promise<unknown>} */
+let exited
+/** @type {Awaited<ReturnType<typeof chromium>>} */
+let browser
 
 before(async () => {
   child = spawn(binary, ['serve', '--data', data])
   exited = once(child, 'close')
-  for (const name of Object.keys(output)) child[name].on('data', (text) => { output[name] += text })
+  for (const name of /** @type {const} */ (['stdout', 'stderr'])) child[name].on('data', (text) => { output[name] += text })
   browser = await chromium({ more: ['--ignore-certificate-errors'] })
   await until('the server serves', () => output.stderr.includes('msg=serving'))
 })
@@ -35,15 +44,20 @@ after(async () => {
   rmSync(data, { recursive: true })
 })
 
+/** @param {string} name */
 const readCode = (name) => until(name, () => new RegExp(`${name} +(\\S+)`).exec(output.stdout)?.[1])
+/** @param {User} user @param {string} protection */
 const awaitProtection = ({ page }, protection) => page.waitForSelector(`.lock[data-protection=${protection}]`, { state: 'attached' })
+/** @param {{ page: Page }} user @param {string} name */
 const capture = ({ page }, name) => process.env.SOTTO_PICTURES && page.screenshot({ path: join(pictures, `firstrun-${name}.png`), animations: 'disabled' })
 
+/** @param {User} user @param {Record<string, string>} fields */
 async function submit({ page }, fields) {
   for (const [id, value] of Object.entries(fields)) await page.fill(`#${id}`, value)
   await page.keyboard.press('Enter')
 }
 
+/** @param {User} user @param {() => Promise<void>} copy */
 async function readCopied({ page }, copy) {
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
   await page.evaluate(() => navigator.clipboard.writeText(''))
@@ -68,6 +82,7 @@ async function createFirstAccount() {
   return alice
 }
 
+/** @param {User} alice */
 async function inviteColleague(alice) {
   await alice.click('account-menu')
   await alice.click('account')
@@ -81,12 +96,13 @@ async function inviteColleague(alice) {
   return bob
 }
 
-/** Follows the disabled Record to the console, and returns the secrets and everything that the console has sent. */
+/** Follows the disabled Record to the console, and returns the secrets and everything that the console has sent. @param {User} alice */
 async function enableFeatures(alice) {
   await alice.page.goto(`${server.url}/?camera=off`)
   await alice.click('new')
   await alice.click('join')
   const [page] = await Promise.all([alice.page.context().waitForEvent('page'), useMenu(alice, 'enable-recording')])
+  /** @type {(string | Buffer)[]} */
   const sent = []
   page.on('request', (request) => sent.push(request.url(), request.postData() ?? ''))
   page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(payload)))
@@ -104,6 +120,7 @@ async function enableFeatures(alice) {
   return { secrets: [code, code.replaceAll('-', ''), credential], sent }
 }
 
+/** @param {User} alice @param {User} bob */
 async function recordMeeting(alice, bob) {
   await alice.page.goto(`${server.url}/?camera=off`)
   await alice.click('new')
@@ -114,7 +131,7 @@ async function recordMeeting(alice, bob) {
   }
   await useMenu(alice, 'record')
   for (const person of [alice, bob]) await awaitProtection(person, 'connector')
-  const countFrames = () => bob.page.evaluate(async () => Math.max(...[...(await window.sotto.pc.getStats()).values()].map(({ framesSent }) => framesSent ?? 0)))
+  const countFrames = () => bob.page.evaluate(async () => Math.max(...[...(await window.sotto.pc?.getStats())?.values() ?? []].map(({ framesSent }) => framesSent ?? 0)))
   const start = await countFrames()
   for (const person of [alice, bob]) await openMeetingBoard(person)
   await useTool(bob, 'ellipse', [-40, -40], [40, 40])
@@ -154,6 +171,7 @@ test('without a shell, a newcomer invites a colleague, records an encrypted meet
 })
 
 test('the preview and the own tile say nothing misleading', { timeout: 200_000 }, async () => {
+  /** @param {Page} page */
   const prepare = (page) => page.addInitScript(() => { // as while the browser asks for permission
     const { mediaDevices } = navigator
     const list = mediaDevices.enumerateDevices.bind(mediaDevices)
