@@ -1,5 +1,15 @@
-// src/lib/meeting/frame.ts
-var e = /^(https?:\/\/[^/]+)\/sdk\/v\d+\//.exec(import.meta.url ?? "")?.[1] ?? "", t = globalThis.HTMLElement ?? Object, n = "camera; microphone; display-capture; speaker-selection; autoplay; fullscreen; picture-in-picture; clipboard-write; screen-wake-lock", r = class extends t {
+// \0rolldown/runtime.js
+var e = Object.defineProperty, t = (e, t) => () => (t || (e((t = { exports: {} }).exports, t, t.exports), e = null), t.exports), n = (t, n) => {
+	let r = {};
+	for (var i in t) e(r, i, {
+		get: t[i],
+		enumerable: !0
+	});
+	return n || e(r, Symbol.toStringTag, { value: "Module" }), r;
+}, r = /* @__PURE__ */ ((e) => typeof require < "u" ? require : typeof Proxy < "u" ? new Proxy(e, { get: (e, t) => (typeof require < "u" ? require : e)[t] }) : e)(function(e) {
+	if (typeof require < "u") return require.apply(this, arguments);
+	throw Error("Calling `require` for \"" + e + "\" in an environment that doesn't expose the `require` function. See https://rolldown.rs/in-depth/bundling-cjs#require-external-modules for more details.");
+}), i = "sotto room 1", a = /^(https?:\/\/[^/]+)\/sdk\/v\d+\//.exec(import.meta.url ?? "")?.[1] ?? "", o = globalThis.HTMLElement ?? Object, s = "camera; microphone; display-capture; speaker-selection; autoplay; fullscreen; picture-in-picture; clipboard-write; screen-wake-lock", c = class extends o {
 	static observedAttributes = ["server", "room"];
 	token = this.token ?? null;
 	glimpse = null;
@@ -30,9 +40,9 @@ var e = /^(https?:\/\/[^/]+)\/sdk\/v\d+\//.exec(import.meta.url ?? "")?.[1] ?? "
 		this.open(), queueMicrotask(() => this.open());
 	}
 	open() {
-		let t = this.getAttribute("server") ?? e, r = this.getAttribute("room");
-		if (!t || !r || !this.isConnected) return this.close();
-		let i = new URL(`/embed/${encodeURIComponent(r)}`, t), a = i.searchParams;
+		let e = this.getAttribute("server") ?? a, t = this.getAttribute("room");
+		if (!e || !t || !this.isConnected) return this.close();
+		let n = new URL(`/embed/${encodeURIComponent(t)}`, e), r = n.searchParams;
 		for (let [e, t] of [
 			["name", "name"],
 			["microphone", "microphone"],
@@ -41,19 +51,19 @@ var e = /^(https?:\/\/[^/]+)\/sdk\/v\d+\//.exec(import.meta.url ?? "")?.[1] ?? "
 			["theme", "theme"]
 		]) {
 			let n = this.getAttribute(e);
-			n !== null && a.set(t, n);
+			n !== null && r.set(t, n);
 		}
-		(this.getAttribute("join") ?? "false") !== "false" && a.set("autojoin", "1");
-		for (let [e, t] of this.overrides) a.set(e, t);
-		if (this.hasAttribute("encryption") && (i.hash = `e2ee=${this.getAttribute("encryption") === "zero-trust" ? "zero-trust" : "required"}`), this.shadowRoot?.querySelector("iframe")?.src === i.href) return;
+		(this.getAttribute("join") ?? "false") !== "false" && r.set("autojoin", "1");
+		for (let [e, t] of this.overrides) r.set(e, t);
+		if (this.hasAttribute("encryption") && (n.hash = `e2ee=${this.getAttribute("encryption") === "zero-trust" ? "zero-trust" : "required"}`), this.shadowRoot?.querySelector("iframe")?.src === n.href) return;
 		this.close();
 		let o = document.createElement("iframe");
-		o.src = i.href, o.allow = n, o.title = "Sotto", o.style.cssText = "display: block; width: 100%; height: 100%; border: 0", o.addEventListener("load", () => {
+		o.src = n.href, o.allow = s, o.title = "Sotto", o.style.cssText = "display: block; width: 100%; height: 100%; border: 0", o.addEventListener("load", () => {
 			let { port1: e, port2: t } = new MessageChannel();
-			this.port = e, e.onmessage = ({ data: t }) => void this.handleMessage(t, e), o.contentWindow?.postMessage("sotto room 1", i.origin, [t]);
+			this.port = e, e.onmessage = ({ data: t }) => void this.handleMessage(t, e), o.contentWindow?.postMessage(i, n.origin, [t]);
 		});
-		let s = this.shadowRoot ?? this.attachShadow({ mode: "open" }), c = new CSSStyleSheet();
-		c.replaceSync(":host { display: block; min-height: 20rem }"), s.adoptedStyleSheets = [c], s.replaceChildren(o);
+		let c = this.shadowRoot ?? this.attachShadow({ mode: "open" }), l = new CSSStyleSheet();
+		l.replaceSync(":host { display: block; min-height: 20rem }"), c.adoptedStyleSheets = [l], c.replaceChildren(o);
 	}
 	close() {
 		this.port?.close(), this.port = null, this.glimpse = null, this.shadowRoot?.replaceChildren();
@@ -85,8 +95,8 @@ var e = /^(https?:\/\/[^/]+)\/sdk\/v\d+\//.exec(import.meta.url ?? "")?.[1] ?? "
 	}
 };
 for (let e of ["microphone", "camera"]) {
-	let t = r.prototype[e];
-	Object.defineProperty(r.prototype, e, {
+	let t = c.prototype[e];
+	Object.defineProperty(c.prototype, e, {
 		get: () => t,
 		set(t) {
 			typeof t == "function" ? Object.defineProperty(this, e, {
@@ -97,9 +107,9 @@ for (let e of ["microphone", "camera"]) {
 		}
 	});
 }
-globalThis.customElements && !customElements.get("sotto-room") && customElements.define("sotto-room", r);
+globalThis.customElements && !customElements.get("sotto-room") && customElements.define("sotto-room", c);
 // src/lib/api.ts
-var i = class extends Error {
+var l = class extends Error {
 	code;
 	retryAfterMs;
 	constructor(e, t = "", n = 0) {
@@ -116,65 +126,65 @@ var i = class extends Error {
 		return e ? `${this.code} ${e}` : this.code;
 	}
 };
-function a(e) {
-	return e instanceof i ? e : new i("internal", String(e));
+function u(e) {
+	return e instanceof l ? e : new l("internal", String(e));
 }
-var o = 1e4, s = () => Promise.resolve(null);
-function c(e, t, n) {
-	return l("POST", e, t, n);
+var d = 1e4, f = () => Promise.resolve(null);
+function p(e, t, n) {
+	return m("POST", e, t, n);
 }
-async function l(e, t, n, r) {
-	if (r) return d(await u(e, t, n, { authorization: `Bearer ${r}` }));
-	let a = [];
+async function m(e, t, n, r) {
+	if (r) return g(await h(e, t, n, { authorization: `Bearer ${r}` }));
+	let i = [];
 	for (;;) {
-		let r = await s(e, t.split("?")[0], a.at(-1) ?? null), o = await u(e, t, n, r);
-		if (o.headers.has("sotto-cut-off")) {
-			let r = await u(e, t, n, null);
-			if (r.status === 401) throw new i("site_cut_off");
-			return d(r);
+		let r = await f(e, t.split("?")[0], i.at(-1) ?? null), a = await h(e, t, n, r);
+		if (a.headers.has("sotto-cut-off")) {
+			let r = await h(e, t, n, null);
+			if (r.status === 401) throw new l("site_cut_off");
+			return g(r);
 		}
-		let c = o.headers.get("dpop-nonce") ?? "";
-		if (o.status !== 401 || !r || a.some((e) => !e.nonce == !c)) return d(o);
-		a.push({
+		let o = a.headers.get("dpop-nonce") ?? "";
+		if (a.status !== 401 || !r || i.some((e) => !e.nonce == !o)) return g(a);
+		i.push({
 			authorization: r.authorization ?? "",
-			nonce: c
+			nonce: o
 		});
 	}
 }
-async function u(e, t, n, r) {
-	let a = {
+async function h(e, t, n, r) {
+	let i = {
 		"content-type": "application/json",
 		...r
 	};
 	try {
 		return await fetch(t, {
 			method: e,
-			headers: a,
+			headers: i,
 			body: n ? JSON.stringify(n) : null,
 			credentials: "omit",
-			signal: AbortSignal.timeout(o)
+			signal: AbortSignal.timeout(d)
 		});
 	} catch (e) {
-		throw new i("network", String(e));
+		throw new l("network", String(e));
 	}
 }
-async function d(e) {
+async function g(e) {
 	let t = await e.text().catch(() => ""), n = null;
 	try {
 		n = JSON.parse(t);
 	} catch {}
 	if (t.startsWith("BEGIN:VCALENDAR") && (n = t), e.ok && n !== null) return n;
-	let r = n?.error, a = r?.retryAfterMs || Number(e.headers.get("retry-after")) * 1e3 || 0;
-	throw r?.code ? new i(r.code, r.message, a) : e.status === 401 ? new i("unauthorized") : e.status === 403 ? new i("forbidden") : e.status === 404 ? new i("not_found") : e.status === 429 ? new i("rate_limited", "", a) : new i(e.status >= 502 ? "network" : "internal", `status ${e.status}`, a);
+	let r = n?.error, i = r?.retryAfterMs || Number(e.headers.get("retry-after")) * 1e3 || 0;
+	throw r?.code ? new l(r.code, r.message, i) : e.status === 401 ? new l("unauthorized") : e.status === 403 ? new l("forbidden") : e.status === 404 ? new l("not_found") : e.status === 429 ? new l("rate_limited", "", i) : new l(e.status >= 502 ? "network" : "internal", `status ${e.status}`, i);
 }
 // src/lib/account/name.ts
-var f = [
+var _ = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], p = [
+], ee = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -183,54 +193,54 @@ var f = [
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function m(e) {
+function te(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(f), t(p)].filter(Boolean).join(" · ");
+	return [t(_), t(ee)].filter(Boolean).join(" · ");
 }
 // src/lib/account/bytes.ts
-var h = new TextEncoder();
-function g(e) {
-	return h.encode(e);
+var ne = new TextEncoder();
+function v(e) {
+	return ne.encode(e);
 }
-function _(...e) {
+function y(...e) {
 	let t = new Uint8Array(e.reduce((e, t) => e + t.length, 0)), n = 0;
 	for (let r of e) t.set(r, n), n += r.length;
 	return t;
 }
-function v(e, t) {
+function b(e, t) {
 	let n = new Uint8Array(t);
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function y(e) {
-	return _(v(e.length, 2), e);
+function re(e) {
+	return y(b(e.length, 2), e);
 }
-function b(e, t) {
+function x(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function x(e) {
+function S(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function S(e) {
+function C(e) {
 	try {
 		let t = atob(e.replaceAll("-", "+").replaceAll("_", "/")), n = new Uint8Array(t.length);
 		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
 		return n;
 	} catch {
-		throw C();
+		throw w();
 	}
 }
-function ee(e) {
+function ie(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function te(e) {
+async function ae(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var C = () => new i("sealed", "malformed message"), w = class {
+var w = () => new l("sealed", "malformed message"), T = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -240,28 +250,28 @@ var C = () => new i("sealed", "malformed message"), w = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw C();
+		if (e > this.left) throw w();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw C();
+		if (!Number.isSafeInteger(t)) throw w();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw C();
+		if (this.left > 0) throw w();
 	}
-}, ne = [
+}, oe = [
 	"session",
 	"outbox",
 	"cache",
 	"callChats"
-], re = (e) => e === "trust" || e === "lock" || e === "outbox", ie = (e) => `encrypted ${e}`;
-async function ae(e, t, n) {
-	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: x(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
+], se = (e) => e === "trust" || e === "lock" || e === "outbox", ce = (e) => `encrypted ${e}`;
+async function le(e, t, n) {
+	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: S(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]), o = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
@@ -272,73 +282,81 @@ async function ae(e, t, n) {
 		data: await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: o,
-			additionalData: g(e)
-		}, a, g(i))
+			additionalData: v(e)
+		}, a, v(i))
 	};
 }
-async function oe(e, { iv: t, data: n, keys: r }, i) {
+async function ue(e, { iv: t, data: n, keys: r }, i) {
 	if (!i) return;
 	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
 		name: "AES-GCM",
 		iv: t,
-		additionalData: g(e)
+		additionalData: v(e)
 	}, i, n));
-	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? S(t.$bytes) : t);
+	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? C(t.$bytes) : t);
 }
-function se(e, t) {
-	let n = async (e) => ne.includes(e) ? t?.() : void 0;
+function de(e, t) {
+	let n = async (e) => oe.includes(e) ? t?.() : void 0;
 	async function r(t) {
 		let r = await n(t), i = await e.get(t);
-		if (re(t) && !r) return i;
-		i !== void 0 && await e.move(t, ie(t), await ae(t, i, r)).catch(() => void 0);
-		let a = await e.get(ie(t));
-		return a ? oe(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
+		if (se(t) && !r) return i;
+		i !== void 0 && await e.move(t, ce(t), await le(t, i, r)).catch(() => void 0);
+		let a = await e.get(ce(t));
+		return a ? ue(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
 	}
 	return {
 		get: (e) => r(e),
 		put: async (t, r) => {
 			let i = await n(t);
-			return re(t) && !i ? e.write(t, r, [ie(t)]) : e.write(ie(t), await ae(t, r, i), [t]);
+			return se(t) && !i ? e.write(t, r, [ce(t)]) : e.write(ce(t), await le(t, r, i), [t]);
 		},
-		delete: (t) => e.write(t, void 0, [t, ie(t)])
+		delete: (t) => e.write(t, void 0, [t, ce(t)])
 	};
 }
 // src/lib/account/vault.ts
-var ce = "account";
-async function le(e = "sotto", t) {
+var fe = "account";
+async function pe(e = "sotto", t) {
 	try {
-		let n = indexedDB.open(e, 1);
-		return n.onupgradeneeded = () => n.result.createObjectStore(ce), fe(se(de(await ue(n)), t));
+		return _e(de(ge(await me(e)), t));
 	} catch {
-		return pe();
+		return ve();
 	}
 }
-function ue(e) {
+function me(e) {
+	let t = indexedDB.open(e, 1);
+	return t.onupgradeneeded = () => t.result.createObjectStore(fe), he(t);
+}
+function he(e) {
 	return new Promise((t, n) => {
 		e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
-function de(e) {
-	let t = (t) => new Promise((n, r) => {
-		let i = e.transaction(ce, "readwrite", { durability: "strict" });
-		t(i.objectStore(ce)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
-	});
+function ge(e) {
+	let t = Promise.resolve(e), n = (n) => {
+		let r = t;
+		return r.then(n).catch(() => (t === r && (t = r.then((e) => e.close(), () => void 0).then(() => me(e.name))), t.then(n))).catch((e) => {
+			throw new l("browser_storage", String(e));
+		});
+	}, r = (e) => n((t) => new Promise((n, r) => {
+		let i = t.transaction(fe, "readwrite", { durability: "strict" });
+		e(i.objectStore(fe)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+	}));
 	return {
-		get: (t) => ue(e.transaction(ce).objectStore(ce).get(t)),
-		write: (e, n, r) => t((t) => {
-			n !== void 0 && t.put(n, e);
-			for (let e of r) t.delete(e);
+		get: (e) => n((t) => he(t.transaction(fe).objectStore(fe).get(e))),
+		write: (e, t, n) => r((r) => {
+			t !== void 0 && r.put(t, e);
+			for (let e of n) r.delete(e);
 		}),
-		move: (e, n, r) => t((t) => {
-			let [i, a] = [t.count(e), t.count(n)];
+		move: (e, t, n) => r((r) => {
+			let [i, a] = [r.count(e), r.count(t)];
 			a.onsuccess = () => {
-				i.result > 0 && a.result === 0 && t.put(r, n), t.delete(e);
+				i.result > 0 && a.result === 0 && r.put(n, t), r.delete(e);
 			};
 		})
 	};
 }
-function fe(e) {
-	let t = pe();
+function _e(e) {
+	let t = ve();
 	return {
 		get: async (n) => await t.get(n) ?? e.get(n),
 		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
@@ -347,7 +365,7 @@ function fe(e) {
 		}
 	};
 }
-function pe() {
+function ve() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -360,7 +378,7 @@ function pe() {
 	};
 }
 // src/lib/storage.ts
-function me(e) {
+function ye(e) {
 	try {
 		return e();
 	} catch {
@@ -369,46 +387,61 @@ function me(e) {
 }
 Promise.resolve();
 // src/lib/meeting/look.ts
-var he = {
+var be = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
-}, ge = "sotto.";
-function _e(e) {
-	return me(() => localStorage.getItem(ge + e)) ?? null;
+}, xe = "sotto.";
+function Se(e) {
+	return ye(() => localStorage.getItem(xe + e)) ?? null;
 }
-function ve(e, t) {
-	me(() => t === "" ? localStorage.removeItem(ge + e) : localStorage.setItem(ge + e, t));
+function Ce(e, t) {
+	ye(() => t === "" ? localStorage.removeItem(xe + e) : localStorage.setItem(xe + e, t));
 }
-var ye = /* @__PURE__ */ new Map();
-function be(e) {
-	return ye.get(e) ?? _e(e) ?? "";
+var we = /* @__PURE__ */ new Map();
+function Te(e) {
+	return we.get(e) ?? Se(e) ?? "";
 }
-function xe(e, t) {
-	ve(e, t), (_e(e) ?? "") === t ? ye.delete(e) : ye.set(e, t);
+function Ee(e, t) {
+	Ce(e, t), (Se(e) ?? "") === t ? we.delete(e) : we.set(e, t);
 }
 // src/lib/meeting/entry.ts
-function Se(e) {
+function De(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
 // src/lib/trace.ts
-var Ce = 400, we = [];
-function T(e, t) {
-	we.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), we.length > Ce && we.splice(0, we.length - Ce);
+var Oe = 400, ke = [];
+function E(e, t) {
+	ke.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), ke.length > Oe && ke.splice(0, ke.length - Oe);
+}
+// src/lib/meeting/interruption.ts
+var Ae = 3e3, je = 1e3;
+function Me(e, t, n) {
+	let [r, i] = [-Infinity, Infinity], a, o = () => {
+		clearTimeout(a), document.hidden ? i = Date.now() : r > i - Ae && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), je));
+	};
+	return e.onmute = e.onunmute = () => {
+		r = e.muted ? Date.now() : -Infinity, t();
+	}, globalThis.document?.addEventListener("visibilitychange", o), () => {
+		clearTimeout(a), e.onmute = e.onunmute = null, globalThis.document?.removeEventListener("visibilitychange", o);
+	};
 }
 // src/lib/meeting/media.ts
-var Te = class extends Error {
+var Ne = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, Ee = class {
+}, Pe = /* @__PURE__ */ new WeakSet(), Fe = class {
+	unwatch = /* @__PURE__ */ new Map();
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
 	ended;
 	effects;
 	closings = 0;
+	onInterruption;
+	onStall;
 	constructor(e, t) {
 		this.ended = e, this.effects = t;
 	}
@@ -418,22 +451,25 @@ var Te = class extends Error {
 	device(e) {
 		return this.opened.get(e)?.device.getSettings().deviceId ?? "";
 	}
+	isInterrupted(e) {
+		return this.unwatch.has(e) && this.opened.get(e)?.device.muted === !0;
+	}
 	usesRearCamera() {
 		return this.opened.get("camera")?.device.getSettings().facingMode === "environment";
 	}
 	async findOtherCamera() {
-		let e = (await Ne()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
+		let e = (await Ue()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
 		return r && r !== e[t] ? r.deviceId : "";
 	}
 	async open(e, t = !1) {
 		let n = this.begin(e), { device: r, problem: i } = await this.acquireDevice(e, t, n);
-		e === "camera" && await Pe(r);
+		e === "camera" && await We(r);
 		let a = await this.applyEffects(e, r, n);
-		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), n.aborted ? "" : i;
+		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && Pe.has(r) && this.unwatch.set(e, Me(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
 	}
 	async openScreen() {
 		let e = this.begin("screen"), t = await this.acquireScreen(), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new Te("missing", "screen");
+		if (!n) throw new Ne("missing", "screen");
 		n.contentHint ||= "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -444,7 +480,7 @@ var Te = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), t && De(t);
+		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && Ie(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -455,7 +491,7 @@ var Te = class extends Error {
 		for (let e of [...this.opened.keys()]) this.close(e);
 	}
 	acquireScreen() {
-		return Ae(() => navigator.mediaDevices.getDisplayMedia({
+		return ze(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
@@ -465,7 +501,7 @@ var Te = class extends Error {
 	}
 	async applyEffects(e, t, n) {
 		let { effects: r } = this;
-		return e === "camera" && r && Oe() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
+		return e === "camera" && r && Le() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
 			track: t,
 			device: t,
 			...e === "microphone" && await r?.processMicrophone(t, n)
@@ -473,11 +509,11 @@ var Te = class extends Error {
 	}
 	async acquireDevice(e, t, n) {
 		let r = this.device(e);
-		t && r === be(e) && this.close(e);
+		(t && r === Te(e) || this.isInterrupted(e)) && this.close(e);
 		let i;
 		for (let t of /* @__PURE__ */ new Set([
-			be(e),
-			r || be(e),
+			Te(e),
+			r || Te(e),
 			""
 		])) try {
 			return {
@@ -485,17 +521,17 @@ var Te = class extends Error {
 				problem: i?.problem ?? ""
 			};
 		} catch (e) {
-			if (!(e instanceof Te) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
+			if (!(e instanceof Ne) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
 			i?.problem !== "busy" && (i = e);
 		}
 		throw i;
 	}
 	async requestOrSwapDevice(e, t, n) {
 		try {
-			return await ke(e, t);
+			return await Re(e, t);
 		} catch (r) {
-			if (!(r instanceof Te) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
-			return this.close(e), ke(e, t);
+			if (!(r instanceof Ne) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
+			return this.close(e), Re(e, t);
 		}
 	}
 	begin(e) {
@@ -503,10 +539,10 @@ var Te = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return De(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return Ie(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
-		T("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+		E("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
 			this.opened.get(e) === t && (this.close(e), this.opening.has(e) || this.ended(e));
 		};
 	}
@@ -525,17 +561,17 @@ var Te = class extends Error {
 		try {
 			return await Promise.race([i, a]);
 		} catch (t) {
-			throw e.stop(), new Te("blur", t);
+			throw e.stop(), new Ne("blur", t);
 		}
 	}
 };
-function De({ track: e, device: t, stop: n }) {
+function Ie({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function Oe() {
-	return be("blur") === "on";
+function Le() {
+	return Te("blur") === "on";
 }
-async function ke(e, t) {
+async function Re(e, t) {
 	let n = t ? { deviceId: { exact: t } } : {}, r = e === "microphone" ? { audio: {
 		...n,
 		echoCancellation: !0,
@@ -546,23 +582,26 @@ async function ke(e, t) {
 		width: { ideal: 1280 },
 		height: { ideal: 720 },
 		frameRate: { ideal: 30 }
-	} }, [i] = (await Ae(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
-	if (!i) throw new Te("missing", e);
-	return i;
+	} }, [i] = (await ze(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
+	if (!i) throw new Ne("missing", e);
+	return Pe.add(i), i;
 }
-async function Ae(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new Te("insecure", "no secure context");
+async function ze(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new Ne("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e?.name ?? "";
-		throw T("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Te("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Te("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Te("missing", e) : new Te("busy", e);
+		throw E("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Ne("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Ne("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Ne("missing", e) : new Ne("busy", e);
 	}
 }
-function je() {
+function Be() {
+	return "userAgentData" in navigator || /Chrom/.test(navigator.userAgent) ? "chromium" : /Firefox/.test(navigator.userAgent) ? "firefox" : "safari";
+}
+function Ve() {
 	return "setSinkId" in HTMLMediaElement.prototype;
 }
-async function Me() {
+async function He() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -572,16 +611,16 @@ async function Me() {
 		videoinput: e.camera,
 		audiooutput: e.speaker
 	};
-	for (let e of await Ne()) t[e.kind].push({
+	for (let e of await Ue()) t[e.kind].push({
 		id: e.deviceId,
 		label: e.label
 	});
 	return e;
 }
-async function Ne() {
+async function Ue() {
 	return (await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? []).filter((e) => e.deviceId);
 }
-async function Pe(e) {
+async function We(e) {
 	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
 	if (r !== "crop-and-scale" || n > t) return;
 	let { width: i, height: a } = e.getCapabilities();
@@ -591,10 +630,10 @@ async function Pe(e) {
 		width: { ideal: 720 },
 		height: { ideal: 1280 }
 	};
-	await e.applyConstraints(o).catch((e) => T("camera stays cropped", String(e)));
+	await e.applyConstraints(o).catch((e) => E("camera stays cropped", String(e)));
 }
 // src/lib/meeting/permissions.ts
-var Fe = {
+var Ge = {
 	publish: [
 		"microphone",
 		"camera",
@@ -606,11 +645,11 @@ var Fe = {
 	readChat: !0,
 	data: !0
 };
-function Ie(e) {
+function Ke(e) {
 	try {
 		let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
 		if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
-		let o = a ?? Fe;
+		let o = a ?? Ge;
 		return {
 			room: r,
 			name: typeof i == "string" ? i : "",
@@ -624,13 +663,13 @@ function Ie(e) {
 		return null;
 	}
 }
-function Le({ application: e }, t) {
+function qe({ application: e }, t) {
 	if (!e) return !0;
 	let { permissions: n } = e;
 	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
 }
 // src/lib/meeting/publishing.ts
-var Re = 5e3, ze = class {
+var Je = 5e3, Ye = class {
 	store;
 	media;
 	failed;
@@ -646,7 +685,7 @@ var Re = 5e3, ze = class {
 	told = /* @__PURE__ */ new Map();
 	chains = /* @__PURE__ */ new Map();
 	constructor(e, t, n) {
-		this.store = e, this.media = t, this.codec = n.codec, this.scalability = n.scalability, this.failed = n.failed, this.fellBack = n.fellBack, this.refused = n.refused;
+		this.store = e, this.media = t, this.codec = n.codec, this.scalability = n.scalability, this.failed = n.failed, this.fellBack = n.fellBack, this.refused = n.refused, t.onInterruption = (e) => void this.after(e, () => this.reportInterruption(e)), t.onStall = (t) => void (e.get().own[t].on && this.set(t, !0));
 	}
 	async publications() {
 		this.mode = await this.scalability;
@@ -657,10 +696,10 @@ var Re = 5e3, ze = class {
 			...this.video("camera"),
 			muted: !e.camera.on
 		}];
-		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Le(this.store.get(), e));
+		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => qe(this.store.get(), e));
 	}
 	applyToken(e) {
-		let t = Ie(e);
+		let t = Ke(e);
 		(t || this.store.get().application) && this.store.dispatch({
 			type: "application",
 			claims: t
@@ -669,7 +708,7 @@ var Re = 5e3, ze = class {
 			"microphone",
 			"camera",
 			"screen"
-		]) Le(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
+		]) qe(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
 	}
 	attach(e, t, n) {
 		this.session = e, this.ids.clear(), this.told.clear();
@@ -705,20 +744,20 @@ var Re = 5e3, ze = class {
 		});
 	}
 	set(e, t) {
-		return t && !Le(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
+		return t && !qe(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
 			on: t,
 			problem: ""
-		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), this.settle(e));
+		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), t && e !== "screen" && this.media.isInterrupted(e) && this.reopen(e), this.settle(e));
 	}
 	async selectDevice(e, t) {
-		let n = be(e);
-		xe(e, t), await this.reopen(e, { revert: () => {
-			be(e) === t && xe(e, n);
+		let n = Te(e);
+		Ee(e, t), await this.reopen(e, { revert: () => {
+			Te(e) === t && Ee(e, n);
 		} });
 	}
 	reopen(e, t) {
 		return this.after(e, async () => {
-			this.media.track(e) && (await this.open(e, t) ? await this.session?.setTrack(e, this.media.track(e)) : await this.stop(e));
+			this.media.track(e) && (await this.open(e, t) ? await this.session?.setTrack(e, this.media.track(e)) : await this.stop(e), await this.reportInterruption(e));
 		});
 	}
 	async ended(e) {
@@ -727,7 +766,7 @@ var Re = 5e3, ze = class {
 			this.ids.delete(e), t && this.session?.unpublish([t]).catch(() => void 0);
 			return;
 		}
-		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > Re;
+		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > Je;
 		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
 	}
 	stopUnencryptable(e) {
@@ -757,7 +796,11 @@ var Re = 5e3, ze = class {
 	async start(e) {
 		if (this.media.track(e)?.readyState !== "live" && !await this.open(e)) return;
 		let t = this.media.track(e);
-		t && this.store.get().own[e].on && (await this.session?.setTrack(e, t), await this.tell(e, !1));
+		t && this.store.get().own[e].on && (await this.session?.setTrack(e, t), await this.reportInterruption(e));
+	}
+	async reportInterruption(e) {
+		let t = this.media.isInterrupted(e), n = this.store.get().own[e];
+		t !== !!n.interrupted && this.own(e, { interrupted: t }), n.on && this.media.track(e) && await this.tell(e, t);
 	}
 	async stop(e) {
 		this.obey(e), e === "microphone" || (await this.session?.setTrack(e, null), this.media.close(e)), await this.tell(e, !0);
@@ -765,13 +808,13 @@ var Re = 5e3, ze = class {
 	async startScreen() {
 		if (!this.media.track("screen") && !await this.open("screen") || !this.session || this.ids.has("screen")) return;
 		let e = [this.video("screen")];
-		this.media.track("screen-audio") && Le(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
+		this.media.track("screen-audio") && qe(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
 	}
 	async stopScreen() {
 		this.media.close("screen"), this.media.close("screen-audio");
 		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
 		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => T("unpublish", a(e).code));
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => E("unpublish", u(e).code));
 	}
 	async tell(e, t) {
 		let n = this.session;
@@ -784,7 +827,7 @@ var Re = 5e3, ze = class {
 				await n.mute(r, t);
 			} catch (t) {
 				if (this.session !== n) return;
-				this.told.delete(e), this.refused(a(t));
+				this.told.delete(e), this.refused(u(t));
 			}
 		}
 	}
@@ -795,7 +838,7 @@ var Re = 5e3, ze = class {
 		try {
 			({tracks: n} = await t.publish(e));
 		} catch (e) {
-			this.session === t && this.refused(a(e));
+			this.session === t && this.refused(u(e));
 		}
 		if (this.session === t) for (let { source: t, track: r } of n) this.ids.set(t, r), this.told.set(t, e.find((e) => e.source === t)?.muted ?? !1), t !== "screen-audio" && this.own(t, { track: r });
 	}
@@ -812,7 +855,7 @@ var Re = 5e3, ze = class {
 			}
 			return this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof Te ? t.problem : "busy";
+			let n = t instanceof Ne ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -835,24 +878,24 @@ var Re = 5e3, ze = class {
 		});
 	}
 	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => T(e, String(t)));
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => E(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, Be = /* @__PURE__ */ new WeakMap(), Ve = {
+}, Xe = /* @__PURE__ */ new WeakMap(), Ze = {
 	width: 1280,
 	height: 720
-}, He = [
+}, Qe = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function Ue(e) {
+function $e(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function We(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Ve, o = Math.min(t, He.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function et(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Ze, o = Math.min(t, Qe.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = Ue(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = $e(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -862,54 +905,54 @@ function We(e, t, n, r = t) {
 	});
 }
 // src/lib/meeting/roomsystems.ts
-var Ge = [{
+var tt = [{
 	width: 1920,
 	height: 1080
 }, {
 	width: 1280,
 	height: 720
-}], Ke = 3e5, qe = .75, Je = 1e4;
-function Ye(e, t) {
+}], nt = 3e5, rt = .75, it = 1e4;
+function at(e, t) {
 	let n = e.flatMap(({ video: e }) => Array.isArray(e?.codecs) ? [{
 		maxPixels: 0,
 		maxBitrate: 0,
 		...e,
 		codecs: e.codecs
-	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= Ke && Ge.some((t) => t.width * t.height <= e.maxPixels)), c = Ge.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
+	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= nt && tt.some((t) => t.width * t.height <= e.maxPixels)), c = tt.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
 	return !c || s.length === 0 || o.length === 0 ? { codecs: o } : {
 		codecs: o,
 		screen: {
 			...c,
-			bitrate: Math.round(qe * Math.min(...s.map((e) => e.maxBitrate)))
+			bitrate: Math.round(rt * Math.min(...s.map((e) => e.maxBitrate)))
 		}
 	};
 }
-function Xe() {
+function ot() {
 	return RTCRtpSender.getCapabilities("video")?.codecs.map(({ mimeType: e }) => e.toLowerCase().replace("video/", "")) ?? [];
 }
-async function Ze(e, t) {
-	Be.set(e, t?.bitrate ?? Infinity);
+async function st(e, t) {
+	Xe.set(e, t?.bitrate ?? Infinity);
 	let n = {
 		...e.getConstraints(),
 		width: t ? { max: t.width } : {},
 		height: t ? { max: t.height } : {}
 	};
-	await e.applyConstraints(n).catch((e) => T("screen limit refused", String(e)));
+	await e.applyConstraints(n).catch((e) => E("screen limit refused", String(e)));
 }
-function Qe(e, t) {
+function ct(e, t) {
 	let n, r = "", i, a = ({ codecs: e, screen: n }) => {
 		let r = t.trackFor("screen");
-		r && Ze(r, n), t.restrictCodec(e);
+		r && st(r, n), t.restrictCodec(e);
 	}, o = (e) => {
 		if (e.people === n) return;
 		n = e.people;
-		let o = n.some((e) => e.video?.codecs) && Ye(n, Xe()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
-		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), Je));
+		let o = n.some((e) => e.video?.codecs) && at(n, ot()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
+		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), it));
 	};
 	e.subscribe(o), o(e.get());
 }
 // src/lib/e2ee/connectors.ts
-var $e = 3e4, et = 12e4, tt = class {
+var lt = 3e4, ut = 12e4, dt = class {
 	self;
 	kind;
 	requestedUntil = -Infinity;
@@ -920,22 +963,22 @@ var $e = 3e4, et = 12e4, tt = class {
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = $e) {
+	grant(e, t = lt) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
 	}
 	noteLeft(e, t = !1) {
-		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), et));
+		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), ut));
 	}
 	admit(e, t) {
 		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
 	}
-}, nt = {
+}, ft = {
 	admit: 6e4,
 	dial: 18e4
-}, rt = class {
+}, pt = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	resumableUntil = /* @__PURE__ */ new Map();
@@ -944,7 +987,7 @@ var $e = 3e4, et = 12e4, tt = class {
 	}
 	grant(e, t, n, r = "telephone") {
 		if (this.consents.has(e)) return;
-		let i = new tt(this.self, r);
+		let i = new dt(this.self, r);
 		i.grant(t, n), this.consents.set(e, i);
 	}
 	cancel(e) {
@@ -954,7 +997,7 @@ var $e = 3e4, et = 12e4, tt = class {
 		for (let t of this.consents.values()) t.noteLeft(e);
 	}
 	noteEpoch(e, t) {
-		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + nt.admit));
+		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + ft.admit));
 		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, Infinity);
 	}
 	admit(e, t) {
@@ -963,21 +1006,21 @@ var $e = 3e4, et = 12e4, tt = class {
 	}
 };
 // src/lib/meeting/admissions.ts
-function it(e, t) {
-	return e.type === "dial" ? [[[e.call, "telephone"]], nt.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], nt.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), nt.admit];
+function mt(e, t) {
+	return e.type === "dial" ? [[[e.call, "telephone"]], ft.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], ft.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), ft.admit];
 }
 // src/lib/meeting/archive.ts
-var at = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), ot = g("sotto1"), st = {
+var ht = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), gt = v("sotto1"), _t = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, ct = 4096, lt = 64, ut = 320, dt = ["viewers"];
-function ft({ room: e, pin: t, epochOffset: n }) {
-	return _(ot, v(st[t], 1), v(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), g(e));
+}, vt = 4096, yt = 64, bt = 320, xt = ["viewers"];
+function St({ room: e, pin: t, epochOffset: n }) {
+	return y(gt, b(_t[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function pt(e) {
-	let t = new w(e), n = t.take(ot.length), r = t.integer(1), i = Object.keys(st).find((e) => st[e] === r);
-	if (!b(n, ot) || i === void 0) throw Error("e2ee: unknown kind of group");
+function Ct(e) {
+	let t = new T(e), n = t.take(gt.length), r = t.integer(1), i = Object.keys(_t).find((e) => _t[e] === r);
+	if (!x(n, gt) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -985,45 +1028,45 @@ function pt(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function mt(e) {
+function wt(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function ht(e) {
+function Tt(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var gt = (e) => [...ht(e).replace(/[\n\t]/g, " ")].slice(0, lt).join("");
-function _t({ participant: e, name: t }, n = null) {
-	let r = g(JSON.stringify({
+var Et = (e) => [...Tt(e).replace(/[\n\t]/g, " ")].slice(0, yt).join("");
+function Dt({ participant: e, name: t }, n = null) {
+	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
-		features: dt,
+		features: xt,
 		...n && { identity: n }
 	}));
-	return n && r.length > ct ? _t({
+	return n && r.length > vt ? Dt({
 		participant: e,
 		name: t
 	}) : r;
 }
-function vt(e) {
-	if (e.length > ct) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = mt(e);
+function Ot(e) {
+	if (e.length > vt) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = wt(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: gt(n)
+		name: Et(n)
 	};
 }
-function yt({ credential: e }, t) {
-	let { features: n } = mt(e);
+function kt({ credential: e }, t) {
+	let { features: n } = wt(e);
 	return Array.isArray(n) && n.includes(t);
 }
-function bt({ credential: e, signatureKey: t }) {
-	let n = vt(e), { connector: r, admittedBy: i, admission: a, destination: o } = mt(e);
+function At({ credential: e, signatureKey: t }) {
+	let n = Ot(e), { connector: r, admittedBy: i, admission: a, destination: o } = wt(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: ht(o).slice(0, ut) };
+	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: Tt(o).slice(0, bt) };
 	return {
 		...n,
 		connector: {
@@ -1035,24 +1078,24 @@ function bt({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function xt(e) {
-	let t = new w(e);
+function jt(e) {
+	let t = new T(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // src/lib/e2ee/plainsession.ts
-var St = [
+var Mt = [
 	"microphone",
 	"camera",
 	"screen",
 	"screen-audio"
 ];
-function Ct(e) {
+function Nt(e) {
 	let t = { ...e };
 	return delete t.sealed, t;
 }
-var wt = class {
+var Pt = class {
 	cipher = {
-		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new i("e2ee_consent")),
+		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new l("e2ee_consent")),
 		openObject: async () => null,
 		acceptsPlaintext: async () => !0
 	};
@@ -1069,7 +1112,7 @@ var wt = class {
 		this.consent.onChange(() => {
 			if (n !== this.maySend) {
 				n = this.maySend;
-				for (let e of St) t(e).catch((t) => T(e, String(t)));
+				for (let e of Mt) t(e).catch((t) => E(e, String(t)));
 			}
 		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
 	}
@@ -1080,26 +1123,26 @@ var wt = class {
 			"caption",
 			"poll.create",
 			"poll.vote"
-		].includes(e) && !this.maySend) throw new i("e2ee_consent");
+		].includes(e) && !this.maySend) throw new l("e2ee_consent");
 		let n = await this.send(e, t);
 		return e === "history" ? {
 			...n,
-			lines: n.lines.map(Ct)
+			lines: n.lines.map(Nt)
 		} : n;
 	}
 	receive(e, t) {
-		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Ct(e) : e);
+		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Nt(e) : e);
 	}
-}, Tt = {
+}, Ft = {
 	pending: [],
 	declined: !1,
 	confirming: "",
 	adding: null
-}, Et = 3e4, Dt = {
+}, It = 3e4, Lt = {
 	topic: "plaintext",
 	id: "",
 	name: ""
-}, Ot = ({ topic: e, id: t }) => `${e} ${t}`, kt = class {
+}, Rt = ({ topic: e, id: t }) => `${e} ${t}`, zt = class {
 	store;
 	asksUser;
 	reasons = [];
@@ -1116,7 +1159,7 @@ var wt = class {
 		return this.listPending().length > 0;
 	}
 	get allowsPlaintext() {
-		return this.agreed.has(Ot(Dt)) && !this.holds;
+		return this.agreed.has(Rt(Lt)) && !this.holds;
 	}
 	onChange(e) {
 		this.listener = e;
@@ -1125,9 +1168,9 @@ var wt = class {
 		this.replaceReasons(e, t), this.publish();
 	}
 	requirePlaintext(e) {
-		this.replaceReasons("plaintext", e ? [Dt] : []);
+		this.replaceReasons("plaintext", e ? [Lt] : []);
 		let t = e?.filter((e) => performance.now() < (this.expected.get(e) ?? 0)) ?? [];
-		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Ot(Dt));
+		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Rt(Lt));
 		for (let e of t) this.expected.delete(e);
 		this.agreedAtJoin = !1, this.publish();
 	}
@@ -1135,12 +1178,12 @@ var wt = class {
 		this.agreedAtJoin = e;
 	}
 	agree(e) {
-		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Ot));
-		for (let t of e.map(Ot)) n.has(t) && this.agreed.add(t);
+		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Rt));
+		for (let t of e.map(Rt)) n.has(t) && this.agreed.add(t);
 		t && this.hasAgreed(t) && this.endAsking(), this.publish();
 	}
 	hasAgreed(e) {
-		return !this.asksUser || this.agreed.has(Ot(e));
+		return !this.asksUser || this.agreed.has(Rt(e));
 	}
 	askToAdd(e, t) {
 		this.onDecline = t, this.store.get().consent.adding || this.store.dispatch({
@@ -1163,14 +1206,14 @@ var wt = class {
 			set: { declined: e && this.holds }
 		});
 	}
-	expectFallback(e, t = Et) {
+	expectFallback(e, t = It) {
 		this.expected.set(e, performance.now() + t);
 	}
 	cancelFallback(e) {
 		this.expected.delete(e);
 	}
-	async confirmFallback(e, t = Et, n = "") {
-		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Ot(Dt)) ? !0 : (this.store.dispatch({
+	async confirmFallback(e, t = It, n = "") {
+		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Rt(Lt)) ? !0 : (this.store.dispatch({
 			type: "consent",
 			set: {
 				confirming: e,
@@ -1178,7 +1221,7 @@ var wt = class {
 			}
 		}), await new Promise((e) => {
 			this.answer = e;
-		}) ? (this.agree([Dt]), this.expectFallback(e, t), !0) : !1);
+		}) ? (this.agree([Lt]), this.expectFallback(e, t), !0) : !1);
 	}
 	answerConfirmation(e) {
 		this.answer && (this.answer(e), this.answer = null, this.store.dispatch({
@@ -1195,14 +1238,14 @@ var wt = class {
 			id: t,
 			name: n
 		}))];
-		let n = new Set(this.reasons.map(Ot));
-		if (n.has(Ot(Dt)) || this.agreed.delete(Ot(Dt)), !this.asksUser) for (let e of n) this.agreed.add(e);
+		let n = new Set(this.reasons.map(Rt));
+		if (n.has(Rt(Lt)) || this.agreed.delete(Rt(Lt)), !this.asksUser) for (let e of n) this.agreed.add(e);
 	}
 	listPending() {
-		return this.reasons.filter((e) => !this.agreed.has(Ot(e)));
+		return this.reasons.filter((e) => !this.agreed.has(Rt(e)));
 	}
 	publish() {
-		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Ot)), n = this.listPending(), r = n.some((e) => !t.has(Ot(e)));
+		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Rt)), n = this.listPending(), r = n.some((e) => !t.has(Rt(e)));
 		(r || n.length !== t.size) && this.store.dispatch({
 			type: "consent",
 			set: {
@@ -1211,31 +1254,31 @@ var wt = class {
 			}
 		}), this.listener();
 	}
-}, At = ({ state: e }) => e === "dialing" || e === "ringing";
-function jt(e, t, n) {
-	return [...e.filter((e) => At(e) || e.number !== n), {
+}, Bt = ({ state: e }) => e === "dialing" || e === "ringing";
+function Vt(e, t, n) {
+	return [...e.filter((e) => Bt(e) || e.number !== n), {
 		call: t,
 		number: n,
 		state: "dialing"
 	}];
 }
-function Mt(e, { call: t, state: n, cause: r = "" }) {
-	return e.flatMap((e) => e.call !== t || !At(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+function Ht(e, { call: t, state: n, cause: r = "" }) {
+	return e.flatMap((e) => e.call !== t || !Bt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
 		...e,
 		state: n,
 		cause: r
 	}]);
 }
 // src/lib/e2ee/status.ts
-var Nt = [
+var Ut = [
 	"",
 	"required",
 	"zero-trust"
-], Pt = (e, t) => Nt.indexOf(e) < Nt.indexOf(t), Ft = (e, t) => Pt(e, t) ? t : e;
-function It({ policy: e, zeroTrust: t }) {
+], Wt = (e, t) => Ut.indexOf(e) < Ut.indexOf(t), Gt = (e, t) => Wt(e, t) ? t : e;
+function Kt({ policy: e, zeroTrust: t }) {
 	return e === "required" ? t ? "zero-trust" : "required" : "";
 }
-var Lt = {
+var qt = {
 	mode: "starting",
 	policy: "preferred",
 	pin: "",
@@ -1249,21 +1292,21 @@ var Lt = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, Rt = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", zt = [
+}, Jt = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", Yt = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions",
 	"viewers"
-], Bt = (e) => zt.find((t) => t === e) ?? "unknown", Vt = ({ connector: e }) => e ? Bt(e.kind) : null, Ht = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
-function Ut(e, t) {
+], Xt = (e) => Yt.find((t) => t === e) ?? "unknown", Zt = ({ connector: e }) => e ? Xt(e.kind) : null, Qt = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
+function $t(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function Wt(e, t) {
+function en(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
-		pin: Ft(e.pin, t.set.pin ?? "")
+		pin: Gt(e.pin, t.set.pin ?? "")
 	};
 	if ("log" in t) return {
 		...e,
@@ -1279,7 +1322,7 @@ function Wt(e, t) {
 		}
 	};
 }
-function Gt(e) {
+function tn(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -1290,65 +1333,69 @@ function Gt(e) {
 	} };
 }
 // src/lib/meeting/rows.ts
-function Kt(e) {
+function nn(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var qt = (e) => Array.isArray(e) ? e.filter(Kt) : [], Jt = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), Yt = (...e) => e.map(gt).find((e) => Jt(e) !== "")?.trim() ?? "";
-function Xt(e, t, n) {
+var rn = (e) => Array.isArray(e) ? e.filter(nn) : [], an = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), on = (...e) => e.map(Et).find((e) => an(e) !== "")?.trim() ?? "";
+function sn(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: Yt(Ut(n ? e : void 0, t?.name ?? ""), i),
-		kind: a ? Bt(a.kind) : "person",
+		name: on($t(n ? e : void 0, t?.name ?? ""), i),
+		kind: a ? Xt(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function Zt(e) {
+function cn(e) {
 	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
 	return {
 		id: e.id,
-		name: Yt(e.name),
-		kind: t ? Bt(t) : "person",
+		name: on(e.name),
+		kind: t ? Xt(t) : "person",
 		presence: "here",
 		entry: e
 	};
 }
-var Qt = /* @__PURE__ */ new WeakMap();
-function $t({ people: e, encryption: t }) {
-	let { keyHolders: n } = t, r = Ht(t), i = Qt.get(e);
+var ln = /* @__PURE__ */ new WeakMap();
+function un({ people: e, encryption: t }) {
+	let { keyHolders: n } = t, r = Qt(t), i = ln.get(e);
 	if (i?.keyHolders === n && i.hasBadges === r) return i.rows;
-	let a = new Map(e.map((e) => [e.id, Zt(e)]));
-	for (let e of n) a.set(e.participant, Xt(e, a.get(e.participant)?.entry, r));
+	let a = new Map(e.map((e) => [e.id, cn(e)]));
+	for (let e of n) a.set(e.participant, sn(e, a.get(e.participant)?.entry, r));
 	let o = [...a.values()];
-	return Qt.set(e, {
+	return ln.set(e, {
 		keyHolders: n,
 		hasBadges: r,
 		rows: o
 	}), o;
 }
-var en = ({ kind: e }) => e === "person" || e === "telephone", tn = 4, nn = {
+var dn = ({ kind: e }) => e === "person" || e === "telephone", fn = 4, pn = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, rn = {
+}, mn = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, an = {
+}, hn = {
 	active: !1,
 	since: 0,
 	by: ""
-}, on = {
+}, gn = {
 	lobby: !1,
 	locked: !1
-}, sn = {
+}, _n = {
 	rooms: [],
 	endsAt: 0
+}, vn = {
+	microphone: [],
+	camera: [],
+	speaker: []
 };
-function cn(e, t, n = he) {
+function yn(e, t, n = be) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -1359,11 +1406,7 @@ function cn(e, t, n = he) {
 		problem: "",
 		needsOwner: !1,
 		over: "left",
-		devices: {
-			microphone: [],
-			camera: [],
-			speaker: []
-		},
+		devices: vn,
 		code: "",
 		when: null,
 		scheduled: null,
@@ -1378,29 +1421,29 @@ function cn(e, t, n = he) {
 		slots: [],
 		speaker: "",
 		spoke: "",
-		encryption: Lt,
-		consent: Tt,
+		encryption: qt,
+		consent: Ft,
 		application: null,
-		recording: an,
-		...rn,
+		recording: hn,
+		...mn,
 		canRecord: !1,
 		recordingBusy: !1,
-		door: on,
+		door: gn,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: nn,
-			camera: nn,
-			screen: nn
+			microphone: pn,
+			camera: pn,
+			screen: pn
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: sn,
+		breakouts: _n,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -1423,15 +1466,15 @@ function cn(e, t, n = he) {
 		language: t
 	};
 }
-function ln(e, t) {
+function bn(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...cn(e.name, e.language, e.look),
+			...yn(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...cn(e.name, e.language, e.look),
+			...yn(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -1439,10 +1482,10 @@ function ln(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: nn
+				screen: pn
 			},
 			encryption: {
-				...Lt,
+				...qt,
 				pin: t.pin ?? ""
 			}
 		};
@@ -1461,20 +1504,20 @@ function ln(e, t) {
 		};
 		case "dialing": return {
 			...e,
-			calls: jt(e.calls, t.call, t.number)
+			calls: Vt(e.calls, t.call, t.number)
 		};
 		case "callDismissed": return {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...cn(e.name, e.language, e.look),
+			...yn(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...cn(e.name, e.language),
+			...yn(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -1513,7 +1556,7 @@ function ln(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...cn(e.name, e.language, e.look),
+			...yn(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -1522,11 +1565,11 @@ function ln(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: nn
+				screen: pn
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
-				...Lt,
+				...qt,
 				pin: e.encryption.pin
 			}
 		};
@@ -1544,12 +1587,12 @@ function ln(e, t) {
 				}
 			}
 		};
-		case "joined": return pn(e, t.reply);
-		case "event": return mn(e, t.event);
+		case "joined": return wn(e, t.reply);
+		case "event": return Tn(e, t.event);
 		case "encryption": {
-			let n = Wt(e.encryption, t.update);
+			let n = en(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...fn(e),
+				...Cn(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -1621,7 +1664,7 @@ function ln(e, t) {
 				...t.set
 			}
 		};
-		case "panel": return t.panel === "chat" && !Le(e, "readChat") ? e : t.panel === "chat" ? {
+		case "panel": return t.panel === "chat" && !qe(e, "readChat") ? e : t.panel === "chat" ? {
 			...e,
 			panel: t.panel,
 			confirming: "",
@@ -1635,7 +1678,7 @@ function ln(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: gn(e.chat, t.lines)
+			chat: Dn(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -1669,7 +1712,7 @@ function ln(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: un(e.notices, t.notice)
+			notices: xn(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -1681,20 +1724,20 @@ function ln(e, t) {
 		};
 	}
 }
-function un(e, t) {
+function xn(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < tn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < fn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var dn = (e) => Array.isArray(e?.rooms) ? e : sn;
-function fn(e) {
+var Sn = (e) => Array.isArray(e?.rooms) ? e : _n;
+function Cn(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function pn(e, t) {
+function wn(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -1719,29 +1762,29 @@ function pn(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: qt(t.roster),
+		people: rn(t.roster),
 		slots: [],
 		droppedSlots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? an,
-		...rn,
+		recording: t.recording ?? hn,
+		...mn,
 		canRecord: t.canRecord ?? !1,
 		hasWhiteboard: !!t.limits?.whiteboardBytes,
 		recordingBusy: !1,
-		door: t.door ?? on,
+		door: t.door ?? gn,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: dn(t.breakouts),
+		breakouts: Sn(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
 		encryption: {
-			...Lt,
+			...qt,
 			pin: e.encryption.pin,
 			log: e.encryption.log,
 			alarms: e.encryption.alarms,
@@ -1749,18 +1792,18 @@ function pn(e, t) {
 		}
 	};
 }
-function mn(e, t) {
+function Tn(e, t) {
 	switch (t.type) {
-		case "joined": return Kt(t.participant) ? vn({
+		case "joined": return nn(t.participant) ? kn({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return Kt(t.participant) ? {
+		case "updated": return nn(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...vn(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...kn(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -1771,20 +1814,20 @@ function mn(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? yn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? An(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...yn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...An(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return yn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return An(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return yn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return An(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -1826,7 +1869,7 @@ function mn(e, t) {
 		};
 		case "call": return {
 			...e,
-			calls: Mt(e.calls, t)
+			calls: Ht(e.calls, t)
 		};
 		case "knocked": return {
 			...e,
@@ -1838,7 +1881,7 @@ function mn(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = gn(e.chat, [r]);
+			let { type: n, ...r } = t, i = Dn(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -1861,7 +1904,7 @@ function mn(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? hn(e) : e,
+				...e.editing === t.id ? En(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -1879,12 +1922,12 @@ function mn(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: dn(t.breakouts)
+			breakouts: Sn(t.breakouts)
 		};
 		case "moved": return {
-			...hn(e),
+			...En(e),
 			breakout: t.room,
-			people: qt(t.roster),
+			people: rn(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -1913,7 +1956,7 @@ function mn(e, t) {
 		default: return e;
 	}
 }
-function hn(e) {
+function En(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
@@ -1921,12 +1964,12 @@ function hn(e) {
 		draftStatus: ""
 	} : e;
 }
-function gn(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => _n(e.id) - _n(t.id)).slice(-500);
+function Dn(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => On(e.id) - On(t.id)).slice(-500);
 }
-var _n = (e) => Number(e.slice(1));
-function vn(e, t, n) {
-	if (!t || !bn(t)) return e;
+var On = (e) => Number(e.slice(1));
+function kn(e, t, n) {
+	if (!t || !jn(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -1938,7 +1981,7 @@ function vn(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function yn(e, t, n) {
+function An(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -1947,20 +1990,20 @@ function yn(e, t, n) {
 		} : e)
 	};
 }
-var bn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
-function xn(e) {
-	return e.people.filter(bn);
+var jn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+function Mn(e) {
+	return e.people.filter(jn);
 }
-function Sn(e) {
-	return Le(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
+function Nn(e) {
+	return qe(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
 }
-function Cn(e, ...t) {
+function Pn(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function wn(e) {
+function Fn(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of $t(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of un(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -1974,7 +2017,7 @@ function wn(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !en(i) && { connector: i.kind },
+			...i.kind !== "person" && !dn(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -1988,9 +2031,9 @@ function wn(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : Cn(e, l)
+			quality: d ? "good" : Pn(e, l)
 		});
-		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on : u?.muted ?? !0, h = {
+		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on || !!e.own.microphone.interrupted : u?.muted ?? !0, h = {
 			...f,
 			key: a.id,
 			kind: "person",
@@ -2001,29 +2044,29 @@ function wn(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : Cn(e, u, c)
+			quality: d ? "good" : Pn(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/lib/e2ee/alarms.ts
-var Tn = 3e4, En = class {
+var In = 3e4, Ln = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.request = e;
 	}
 	report(e, t) {
-		t - (this.reportedAt.get(e) ?? -Infinity) < Tn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
+		t - (this.reportedAt.get(e) ?? -Infinity) < In || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
 	}
-}, Dn = class extends Error {
+}, Rn = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, On = class extends Dn {}, kn = class extends Dn {}, An = class extends Dn {}, jn = class extends Dn {}, Mn = class extends Dn {}, Nn = class extends Dn {}, Pn = class extends Dn {}, Fn = class extends Dn {}, In = class extends Dn {}, Ln = class extends Dn {}, Rn = class extends Dn {}, zn = Bn(globalThis, {});
-function Bn(e, t) {
+}, zn = class extends Rn {}, Bn = class extends Rn {}, Vn = class extends Rn {}, Hn = class extends Rn {}, Un = class extends Rn {}, Wn = class extends Rn {}, Gn = class extends Rn {}, Kn = class extends Rn {}, qn = class extends Rn {}, Jn = class extends Rn {}, Yn = class extends Rn {}, Xn = Zn(globalThis, {});
+function Zn(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -2051,16 +2094,16 @@ function Bn(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function Vn() {
-	if (zn !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function Qn() {
+	if (Xn !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
 		return e.subtle;
 	} catch (e) {
-		throw new Rn(e);
+		throw new Yn(e);
 	}
 }
-var Hn = class {
+var $n = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2070,14 +2113,14 @@ var Hn = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await Vn());
+		this._api === void 0 && (this._api = await Qn());
 	}
-}, Un = {
+}, er = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, Wn = {
+}, tr = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -2090,45 +2133,71 @@ var Hn = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, Gn = {
+}, nr = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, E = /* @__PURE__ */ new Uint8Array(), Kn = /* @__PURE__ */ new Uint8Array([
+}, D = /* @__PURE__ */ new Uint8Array(), rr = 0n, ir = 1n, ar = 2n, or = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), qn = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function Jn(e, t) {
+]), sr = /* @__PURE__ */ t(((e, t) => {
+	t.exports = {};
+})), cr = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function lr(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function Yn(...e) {
+function ur(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function Xn(e) {
+function dr(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-function Zn(e, t) {
+var fr;
+function pr() {
+	if (fr) return fr;
+	if (Xn !== void 0 && globalThis.crypto !== void 0) return fr = globalThis.crypto, fr;
+	try {
+		if (typeof r == "function") {
+			let { webcrypto: e } = sr();
+			return fr = e, fr;
+		}
+	} catch {}
+	throw Error("crypto.getRandomValues must be defined");
+}
+async function mr() {
+	try {
+		return pr();
+	} catch {
+		try {
+			let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
+			return fr = e, fr;
+		} catch {
+			throw Error("failed to load Crypto");
+		}
+	}
+}
+function hr(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var Qn = /* @__PURE__ */ new Uint8Array([
+var gr = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -2137,13 +2206,13 @@ var Qn = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function $n(e) {
-	return new Uint8Array(D(e));
+function _r(e) {
+	return new Uint8Array(O(e));
 }
-function D(e) {
+function O(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var er = class extends Hn {
+var vr = class extends $n {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2159,7 +2228,7 @@ var er = class extends Hn {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: E
+			value: D
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -2180,14 +2249,14 @@ var er = class extends Hn {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), Yn(Qn, this._suiteId, e, t);
+		return this._checkInit(), ur(gr, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), Yn(new Uint8Array([n >> 8, n]), Qn, this._suiteId, e, t);
+		return this._checkInit(), ur(new Uint8Array([n >> 8, n]), gr, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : D(e), r = D(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : O(e), r = O(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -2197,7 +2266,7 @@ var er = class extends Hn {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = D(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = E, s = $n(t);
+		let r = O(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = D, s = _r(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -2208,12 +2277,12 @@ var er = class extends Hn {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = D(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = O(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: D(e),
-			info: D(n)
+			salt: O(e),
+			info: O(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -2223,9 +2292,9 @@ var er = class extends Hn {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === E) throw Error("Not initialized. Call init()");
+		if (this._suiteId === D) throw Error("Not initialized. Call init()");
 	}
-}, tr = class extends er {
+}, yr = class extends vr {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2248,7 +2317,7 @@ var er = class extends Hn {
 			}
 		});
 	}
-}, nr = /* @__PURE__ */ new Uint8Array([
+}, br = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -2256,7 +2325,7 @@ var er = class extends Hn {
 	112,
 	114,
 	107
-]), rr = /* @__PURE__ */ new Uint8Array([
+]), xr = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -2270,7 +2339,7 @@ var er = class extends Hn {
 	114,
 	101,
 	116
-]), ir = class {
+]), Sr = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2308,20 +2377,20 @@ var er = class extends Hn {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(Kn);
-		r.set(Jn(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(or);
+		r.set(lr(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(D(e));
+		return await this._prim.deserializePublicKey(O(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(D(e));
+		return await this._prim.deserializePrivateKey(O(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -2330,58 +2399,58 @@ var er = class extends Hn {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = D(e);
-		if (t.byteLength > 8192) throw new On("Too long ikm");
+		let t = O(e);
+		if (t.byteLength > 8192) throw new zn("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : qn(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = E, a = E, o = E;
+		t = e.ekm === void 0 ? await this.generateKeyPair() : cr(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = D, a = D, o = D;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = E;
+			let s = D;
 			if (e.senderKey !== void 0) {
-				let t = qn(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Yn(a, o), a.fill(0), o.fill(0);
-				let n = qn(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = cr(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = ur(a, o), a.fill(0), o.fill(0);
+				let n = cr(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = Yn(new Uint8Array(n), new Uint8Array(r), s);
+			let c = ur(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new jn(e);
+			throw new Hn(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = D(e.enc), n = await this._prim.deserializePublicKey(t), r = qn(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = qn(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = E, s = E, c = E;
+		let t = O(e.enc), n = await this._prim.deserializePublicKey(t), r = cr(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = cr(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = D, s = D, c = D;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = E;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Yn(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = Yn(new Uint8Array(t), new Uint8Array(a), i);
+			let i = D;
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = ur(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = ur(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new Mn(e);
+			throw new Un(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(nr, e);
+		let n = this._kdf.buildLabeledIkm(br, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(rr, t, this.secretSize);
-			return await this._kdf.extractAndExpand(E, n, e, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(xr, t, this.secretSize);
+			return await this._kdf.extractAndExpand(D, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, ar = ["deriveBits"], or = /* @__PURE__ */ new Uint8Array([
+}, Cr = ["deriveBits"], wr = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -2389,7 +2458,7 @@ var er = class extends Hn {
 	112,
 	114,
 	107
-]), sr = /* @__PURE__ */ new Uint8Array([115, 107]), cr = /* @__PURE__ */ new Uint8Array([
+]), Tr = /* @__PURE__ */ new Uint8Array([115, 107]), Er = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -2399,7 +2468,7 @@ var er = class extends Hn {
 	97,
 	116,
 	101
-]), lr = {
+]), Dr = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -2441,7 +2510,7 @@ var er = class extends Hn {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, ur = {
+}, Or = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -2480,7 +2549,7 @@ var er = class extends Hn {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, dr = {
+}, kr = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -2520,22 +2589,22 @@ var er = class extends Hn {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function fr(e, t) {
+function Ar(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function pr(e, t) {
+function jr(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function mr(e) {
+function Mr(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var hr = class extends Hn {
+var Nr = class extends $n {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2572,15 +2641,15 @@ var hr = class extends Hn {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new kn(e);
+			throw new Bn(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(D(e), !0);
+			return await this._importRawKey(O(e), !0);
 		} catch (e) {
-			throw new An(e);
+			throw new Vn(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2588,17 +2657,17 @@ var hr = class extends Hn {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return Xn(t.d).buffer;
+			return dr(t.d).buffer;
 		} catch (e) {
-			throw new kn(e);
+			throw new Bn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(D(e), !1);
+			return await this._importRawKey(O(e), !1);
 		} catch (e) {
-			throw new An(e);
+			throw new Vn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2608,32 +2677,32 @@ var hr = class extends Hn {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new An(e);
+			throw new Vn(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, ar);
+			return await this._api.generateKey(this._alg, !0, Cr);
 		} catch (e) {
-			throw new Rn(e);
+			throw new Yn(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = D(e), n = await this._hkdf.labeledExtract(E, or, new Uint8Array(t)), r = fr(this._curve.n, this._nSk), i;
+			let t = O(e), n = await this._hkdf.labeledExtract(D, wr, new Uint8Array(t)), r = Ar(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, cr, Jn(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !mr(t) && pr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Er, lr(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Mr(t) && jr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new Ln(e);
+			throw new Jn(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2644,11 +2713,11 @@ var hr = class extends Hn {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, ar));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Cr));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new An(e);
+			throw new Vn(e);
 		}
 	}
 	async dh(e, t) {
@@ -2658,7 +2727,7 @@ var hr = class extends Hn {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new kn(e);
+			throw new Bn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2673,32 +2742,671 @@ var hr = class extends Hn {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, ar);
+		return await this._api.importKey("jwk", e, this._alg, !0, Cr);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, ar);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Cr);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function gr(e) {
+function Pr(e) {
 	switch (e) {
-		case Wn.DhkemP256HkdfSha256: return lr;
-		case Wn.DhkemP384HkdfSha384: return ur;
-		case Wn.DhkemP521HkdfSha512: return dr;
-		default: throw new Rn(`Unsupported KEM ID for Ec: ${e}`);
+		case tr.DhkemP256HkdfSha256: return Dr;
+		case tr.DhkemP384HkdfSha384: return Or;
+		case tr.DhkemP521HkdfSha512: return kr;
+		default: throw new Yn(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var _r = class extends hr {
+var Fr = class extends Nr {
 	constructor(e, t) {
-		super(gr(e), t);
+		super(Pr(e), t);
 	}
-}, vr = ["encrypt", "decrypt"], yr = class extends Hn {
+}, Ir = class {
+	constructor(e, t, n, r = []) {
+		Object.defineProperty(this, "key", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "type", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "extractable", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: !0
+		}), Object.defineProperty(this, "algorithm", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "usages", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), this.key = t, this.type = n, this.algorithm = { name: e }, this.usages = r, n === "public" && (this.usages = []);
+	}
+}, Lr = class {
+	constructor(e, t, n, r) {
+		Object.defineProperty(this, "_algName", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_curve", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_hkdf", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nPk", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nSk", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), this._algName = e, this._nPk = t, this._nSk = t, this._curve = n, this._hkdf = r;
+	}
+	serializePublicKey(e) {
+		try {
+			return Promise.resolve(e.key.buffer);
+		} catch (e) {
+			return Promise.reject(new Bn(e));
+		}
+	}
+	async deserializePublicKey(e) {
+		try {
+			return await this._importRawKey(O(e), !0);
+		} catch (e) {
+			throw new Vn(e);
+		}
+	}
+	serializePrivateKey(e) {
+		try {
+			return Promise.resolve(e.key.buffer);
+		} catch (e) {
+			return Promise.reject(new Bn(e));
+		}
+	}
+	async deserializePrivateKey(e) {
+		try {
+			return await this._importRawKey(O(e), !1);
+		} catch (e) {
+			throw new Vn(e);
+		}
+	}
+	async importKey(e, t, n) {
+		try {
+			if (e === "raw") return await this._importRawKey(t, n);
+			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
+			return await this._importJWK(t, n);
+		} catch (e) {
+			throw new Vn(e);
+		}
+	}
+	async generateKeyPair() {
+		try {
+			let e;
+			try {
+				e = this._curve.utils.randomSecretKey();
+			} catch {
+				let t = await mr(), n = new Uint8Array(this._nSk);
+				t.getRandomValues(n), e = n;
+			}
+			let t = new Ir(this._algName, e, "private", Cr), n = this._curve.getPublicKey(e);
+			return {
+				publicKey: new Ir(this._algName, n, "public"),
+				privateKey: t
+			};
+		} catch (e) {
+			throw new Yn(e);
+		}
+	}
+	async deriveKeyPair(e) {
+		try {
+			let t = O(e), n = await this._hkdf.labeledExtract(D.buffer, wr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Tr, D, this._nSk), i = new Ir(this._algName, new Uint8Array(r), "private", Cr);
+			return {
+				privateKey: i,
+				publicKey: await this.derivePublicKey(i)
+			};
+		} catch (e) {
+			throw new Jn(e);
+		}
+	}
+	derivePublicKey(e) {
+		try {
+			let t = this._curve.getPublicKey(e.key);
+			return Promise.resolve(new Ir(this._algName, t, "public"));
+		} catch (e) {
+			return Promise.reject(new Vn(e));
+		}
+	}
+	dh(e, t) {
+		try {
+			return Promise.resolve(this._curve.getSharedSecret(e.key, t.key).buffer);
+		} catch (e) {
+			return Promise.reject(new Bn(e));
+		}
+	}
+	_importRawKey(e, t) {
+		return new Promise((n, r) => {
+			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Ir(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : Cr));
+		});
+	}
+	_importJWK(e, t) {
+		return new Promise((n, r) => {
+			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Ir(this._algName, dr(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Ir(this._algName, dr(e.d), "private", Cr)));
+		});
+	}
+}, Rr = ["encrypt", "decrypt"];
+// node_modules/@hpke/common/esm/src/utils/noble.js
+function zr(e) {
+	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
+}
+function Br(e, t = "") {
+	if (!Number.isSafeInteger(e) || e < 0) {
+		let n = t && `"${t}" `;
+		throw Error(`${n}expected integer >0, got ${e}`);
+	}
+}
+function Vr(e, t, n = "") {
+	let r = zr(e), i = e?.length, a = t !== void 0;
+	if (!r || a && i !== t) {
+		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
+		throw Error(o + "expected Uint8Array" + s + ", got " + c);
+	}
+	return e;
+}
+function Hr(e) {
+	if (typeof e == "bigint") {
+		if (!Kr(e)) throw Error("positive bigint expected, got " + e);
+	} else Br(e);
+	return e;
+}
+(/* @__PURE__ */ new Uint8Array((/* @__PURE__ */ new Uint32Array([287454020])).buffer))[0];
+function Ur(e) {
+	Vr(e);
+	let t = rr;
+	for (let n = e.length - 1; n >= 0; n--) t = t << 8n | BigInt(e[n]);
+	return t;
+}
+function Wr(e, t) {
+	Br(t);
+	let n = BigInt(Hr(e)), r = new Uint8Array(t);
+	for (let e = 0; e < t; e++) r[e] = Number(n & 255n), n >>= 8n;
+	if (n !== 0n) throw Error("number too large");
+	return r;
+}
+function Gr(e) {
+	return Uint8Array.from(e);
+}
+function Kr(e) {
+	return typeof e == "bigint" && 0n <= e;
+}
+function qr(e, t, n) {
+	return Kr(e) && Kr(t) && Kr(n) && t <= e && e < n;
+}
+function Jr(e, t, n, r) {
+	if (!qr(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
+}
+function Yr(e = 32) {
+	return pr().getRandomValues(new Uint8Array(e));
+}
+// node_modules/@hpke/common/esm/src/curve/modular.js
+function Xr(e, t) {
+	let n = e % t;
+	return n >= 0n ? n : t + n;
+}
+function Zr(e, t, n) {
+	let r = e;
+	for (; t-- > rr;) r *= r, r %= n;
+	return r;
+}
+// node_modules/@hpke/common/esm/src/curve/curve.js
+function Qr(e, t) {
+	return function(n) {
+		let r = e(n);
+		return {
+			secretKey: r,
+			publicKey: t(r)
+		};
+	};
+}
+// node_modules/@hpke/common/esm/src/curve/montgomery.js
+function $r(e, t) {
+	return e + t - (t >> ir << ir);
+}
+function ei(e) {
+	let t = 6n * e;
+	return (n, r, i) => {
+		let a = r + i, o = ((t + i - r) * n + r) % e;
+		return {
+			x_2: o,
+			x_3: a - o
+		};
+	};
+}
+function ti(e) {
+	if (!e || typeof e != "object") throw Error("expected valid options object");
+	for (let t of ["adjustScalarBytes", "powPminus2"]) {
+		let n = typeof e[t];
+		if (n !== "function") throw Error(`param "${t}" is invalid: expected function, got ${n}`);
+	}
+	return Object.freeze({ ...e });
+}
+function ni(e) {
+	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = ti(e), o = n === "x25519";
+	if (!o && n !== "x448") throw Error("invalid type");
+	let s = a || Yr, c = o ? 255 : 448, l = ei(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? ar ** 254n : ar ** 447n, m = p + (o ? 8n * ar ** 251n - ir : 4n * ar ** 445n - ir) + ir, h = (e) => Xr(e, t), g = _(d);
+	function _(e) {
+		return Wr(h(e), u);
+	}
+	let ee = o ? (ir << 255n) - ir : rr;
+	function te(e) {
+		Vr(e, u, "uCoordinate");
+		let t = Ur(e);
+		return o && (t &= ee), h(t);
+	}
+	function ne(e) {
+		return Ur(r(Gr(Vr(e, u, "scalar"))));
+	}
+	let v = new Set(o ? [
+		rr,
+		ir,
+		t - ir,
+		325606250916557431795983626356110631294008115727848805560023387167927233504n,
+		39382357235489614581723060781553021112529911719440698176882885853963445705823n
+	] : [
+		rr,
+		ir,
+		t - ir
+	]);
+	function y(e, t) {
+		let n = te(t);
+		if (v.has(n)) throw Error("invalid private or public key received");
+		let r = C(n, ne(e));
+		if (r === 0n) throw Error("invalid private or public key received");
+		return _(r);
+	}
+	let b = h(d);
+	function re(e) {
+		let t = C(b, ne(e));
+		if (t === 0n) throw Error("invalid private or public key received");
+		return _(t);
+	}
+	let x = re, S = y;
+	function C(e, n) {
+		Jr("u", e, rr, t), Jr("scalar", n, p, m);
+		let r = n, a = e, o = ir, s = rr, u = e, d = ir, g = r ^ r >> ir;
+		for (let e = c - 1; e >= 0; e--) {
+			let n = $r(t, g >> BigInt(e));
+			({x_2: o, x_3: u} = l(n, o, u)), {x_2: s, x_3: d} = l(n, s, d);
+			let r = o + s, i = h(r * r), c = o - s, p = h(c * c), m = i - p, _ = u + d, ee = u - d, te = h(ee * r), ne = h(_ * c), v = te + ne, y = te - ne;
+			u = h(v * v), d = h(a * h(y * y)), o = h(i * p), s = h(m * (i + f * m));
+		}
+		let _ = $r(t, r);
+		({x_2: o, x_3: u} = l(_, o, u)), {x_2: s, x_3: d} = l(_, s, d);
+		let ee = i(s);
+		return h(o * ee);
+	}
+	let ie = {
+		secretKey: u,
+		publicKey: u,
+		seed: u
+	}, ae = (e) => (e === void 0 && (e = s(u)), Vr(e, ie.seed, "seed"), e), w = { randomSecretKey: ae };
+	return Object.freeze({
+		keygen: Qr(ae, x),
+		getSharedSecret: S,
+		getPublicKey: x,
+		scalarMult: y,
+		scalarMultBase: re,
+		utils: w,
+		GuBytes: g.slice(),
+		lengths: ie
+	});
+}
+// node_modules/@hpke/common/esm/src/curve/x25519.js
+var ri = 1n, ii = 2n, ai = 3n, oi = 5n, si = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
+function ci(e) {
+	let t = 10n, n = 80n, r = si, i = e * e % r * e % r, a = Zr(Zr(i, ii, r) * i % r, ri, r) * e % r, o = Zr(a, oi, r) * a % r, s = Zr(o, t, r) * o % r, c = Zr(s, 20n, r) * s % r, l = Zr(c, 40n, r) * c % r;
+	return {
+		pow_p_5_8: Zr(Zr(Zr(Zr(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, ii, r) * e % r,
+		b2: i
+	};
+}
+function li(e) {
+	return e[0] &= 248, e[31] &= 127, e[31] |= 64, e;
+}
+var ui = /* @__PURE__ */ (() => {
+	let e = si;
+	return ni({
+		P: e,
+		type: "x25519",
+		powPminus2: (t) => {
+			let { pow_p_5_8: n, b2: r } = ci(t);
+			return Xr(Zr(n, ai, e) * r, e);
+		},
+		adjustScalarBytes: li
+	});
+})(), di = /* @__PURE__ */ n({
+	createKem: () => fi,
+	derivePublicKey: () => pi
+});
+function fi() {
+	let e = new yr(), t = new Sr(tr.DhkemX25519HkdfSha256, new Lr("X25519", 32, ui, e), e);
+	return Object.assign(t, {
+		secretSize: 32,
+		encSize: 32,
+		publicKeySize: 32,
+		privateKeySize: 32
+	});
+}
+var pi = async (e) => ui.getPublicKey(e), mi = Object.freeze, hi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, gi = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, _i = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, vi = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, yi = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, bi = hi - 1n, xi = mi({
+	p: hi,
+	n: gi,
+	h: 8n,
+	a: bi,
+	d: _i,
+	Gx: vi,
+	Gy: yi
+}), Si = 32, Ci = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, wi = (e, t, n = "") => {
+	if (Ci(e) && (t === void 0 || e.length === t)) return e;
+	let r = Ci(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
+	throw r ? RangeError(o) : TypeError(o);
+}, Ti = (e, t = "", n) => Uint8Array.from(wi(e, n, t)), Ei = (e, t) => e.toString(16).padStart(t, "0"), Di = (e) => {
+	let t = "";
+	for (let n of wi(e)) t += Ei(n, 2);
+	return t;
+}, Oi = (e) => {
+	let t = "hex invalid";
+	if (typeof e != "string") throw TypeError(t);
+	if (e.length % 2 || !/^[\da-f]*$/i.test(e)) throw RangeError(t);
+	let n = new Uint8Array(e.length / 2);
+	for (let t = 0, r = 0; t < n.length; t++, r += 2) {
+		let i = e.charCodeAt(r), a = e.charCodeAt(r + 1);
+		n[t] = ((i & 15) + (i >> 6) * 9) * 16 + (a & 15) + (a >> 6) * 9;
+	}
+	return n;
+}, ki = (...e) => {
+	let t = 0;
+	for (let n of e) t += wi(n).length;
+	let n = new Uint8Array(t), r = 0;
+	for (let t of e) n.set(t, r), r += t.length;
+	return n;
+}, Ai = (e = Si) => {
+	let t = globalThis?.crypto;
+	if (typeof t?.getRandomValues != "function") throw Error("crypto.getRandomValues must be defined, consider polyfill");
+	return t.getRandomValues(new Uint8Array(e));
+}, ji = (e, t, n, r = "bad number: out of range") => {
+	if (typeof e != "bigint") throw TypeError(r);
+	if (t <= e && e < n) return e;
+	throw RangeError(r);
+}, k = (e, t = hi) => (e %= t) >= 0n ? e : t + e, Mi = (1n << 255n) - 1n, A = (e) => {
+	if (e < 0n) throw RangeError("negative coordinate");
+	let t = (e >> 255n) * 19n + (e & Mi);
+	return t = (t >> 255n) * 19n + (t & Mi), t % hi;
+}, Ni = (e) => k(e, gi), Pi = (e, t) => {
+	if (e === 0n) throw Error("invert: expected non-zero number");
+	if (t <= 1n) throw Error("invert: expected modulus > 1, got " + t);
+	let n = k(e, t), r = t, i = 0n, a = 1n;
+	for (; n !== 0n;) {
+		let e = r / n, t = r - n * e, o = i - a * e;
+		r = n, n = t, i = a, a = o;
+	}
+	if (r !== 1n) throw Error("invert: does not exist");
+	return k(i, t);
+}, Fi = (e) => {
+	let t = ia[e];
+	if (typeof t != "function") throw Error("hashes." + e + " not set");
+	return t;
+}, Ii = async (e, ...t) => wi(await Fi(e)(ki(...t)), 64, "digest"), Li = (e) => {
+	if (e instanceof zi) return e;
+	throw TypeError("Point expected");
+}, Ri = 2n ** 256n, zi = class e {
+	static BASE;
+	static ZERO;
+	X;
+	Y;
+	Z;
+	T;
+	constructor(e, t, n, r) {
+		let i = Ri;
+		this.X = ji(e, 0n, i), this.Y = ji(t, 0n, i), this.Z = ji(n, 1n, i), this.T = ji(r, 0n, i), mi(this);
+	}
+	static CURVE() {
+		return xi;
+	}
+	static fromAffine(t) {
+		return new e(t.x, t.y, 1n, A(t.x * t.y));
+	}
+	static fromBytes(t, n = !1) {
+		let r = Ti(t, "point", Si), i = r[31];
+		r[31] = i & -129;
+		let a = Ui(r);
+		n || ji(a, 0n, hi);
+		let o = A(a * a), { isValid: s, value: c } = qi(k(o - 1n), A(_i * o + 1n));
+		if (!s) throw Error("bad point: y not sqrt");
+		let l = !!(i & 128);
+		if (!n && c === 0n && l) throw Error("bad point: x==0, isLastByteOdd");
+		return l !== !!(c & 1n) && (c = k(-c)), new e(c, a, 1n, A(c * a));
+	}
+	static fromHex(t, n) {
+		return e.fromBytes(Oi(t), n);
+	}
+	get x() {
+		return this.toAffine().x;
+	}
+	get y() {
+		return this.toAffine().y;
+	}
+	assertValidity() {
+		let e = bi, t = _i, n = this;
+		if (n.is0()) throw Error("bad point: ZERO");
+		let { X: r, Y: i, Z: a, T: o } = n, s = A(r * r), c = A(i * i), l = A(a * a), u = A(l * l);
+		if (A(l * (A(s * e) + c)) !== k(u + A(t * A(s * c)))) throw Error("bad point: equation left != right (1)");
+		if (A(r * i) !== A(a * o)) throw Error("bad point: equation left != right (2)");
+		return this;
+	}
+	equals(e) {
+		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Li(e);
+		return A(t * o) === A(i * r) && A(n * o) === A(a * r);
+	}
+	is0() {
+		return this.equals(Vi);
+	}
+	negate() {
+		return new e(k(-this.X), this.Y, this.Z, k(-this.T));
+	}
+	double() {
+		let { X: t, Y: n, Z: r } = this, i = bi, a = A(t * t), o = A(n * n), s = A(2n * r * r), c = A(i * a), l = k(t + n), u = k(A(l * l) - a - o), d = k(c + o), f = k(d - s), p = k(c - o), m = A(u * f), h = A(d * p), g = A(u * p), _ = A(f * d);
+		return new e(m, h, _, g);
+	}
+	add(t) {
+		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Li(t), u = bi, d = _i, f = A(n * o), p = A(r * s), m = A(A(a * d) * l), h = A(i * c), g = k(A(k(n + r) * k(o + s)) - f - p), _ = k(h - m), ee = k(h + m), te = k(p - A(u * f)), ne = A(g * _), v = A(ee * te), y = A(g * te), b = A(_ * ee);
+		return new e(ne, v, b, y);
+	}
+	subtract(e) {
+		return this.add(Li(e).negate());
+	}
+	multiply(e, t = !0) {
+		if (!t && e === 0n || (ji(e, 1n, gi), !t && this.is0())) return Vi;
+		if (e === 1n) return this;
+		if (this.equals(Bi)) return ua(e).p;
+		let n = Vi, r = Bi, i = this;
+		for (let a = 0; t ? a < 256 : e > 0n; a++) e & 1n ? n = n.add(i) : t && (r = r.add(i)), i = i.double(), e >>= 1n;
+		return n;
+	}
+	multiplyUnsafe(e) {
+		return this.multiply(e, !1);
+	}
+	toAffine() {
+		let { X: e, Y: t, Z: n } = this;
+		if (this.equals(Vi)) return {
+			x: 0n,
+			y: 1n
+		};
+		let r = Pi(n, hi);
+		if (A(n * r) !== 1n) throw Error("invalid inverse");
+		return {
+			x: A(e * r),
+			y: A(t * r)
+		};
+	}
+	toBytes() {
+		let { x: e, y: t } = this.toAffine(), n = Hi(t);
+		return n[31] |= e & 1n ? 128 : 0, n;
+	}
+	toHex() {
+		return Di(this.toBytes());
+	}
+	clearCofactor() {
+		return this.multiply(8n, !1);
+	}
+	isSmallOrder() {
+		return this.clearCofactor().is0();
+	}
+	isTorsionFree() {
+		return this.multiply(gi / 2n, !1).double().add(this).is0();
+	}
+}, Bi = new zi(vi, yi, 1n, k(vi * yi)), Vi = new zi(0n, 1n, 1n, 0n);
+zi.BASE = Bi, zi.ZERO = Vi;
+var Hi = (e) => Oi(Ei(ji(e, 0n, Ri), 64)).reverse(), Ui = (e) => BigInt("0x" + Di(Uint8Array.from(wi(e)).reverse())), Wi = (e, t) => {
+	let n = e;
+	for (; t-- > 0;) n = A(n * n);
+	return n;
+}, Gi = (e) => {
+	let t = A(A(e * e) * e), n = A(Wi(A(Wi(t, 2) * t), 1) * e), r = A(Wi(n, 5) * n), i = A(Wi(r, 10) * r), a = A(Wi(i, 20) * i), o = A(Wi(a, 40) * a);
+	return A(Wi(A(Wi(A(Wi(A(Wi(o, 80) * o), 80) * o), 10) * r), 2) * e);
+}, Ki = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, qi = (e, t) => {
+	let n = A(t * A(t * t)), r = A(e * A(n * Gi(A(e * A(A(n * n) * t))))), i = A(t * A(r * r)), a = r, o = A(r * Ki), s = i === e, c = i === k(-e), l = i === k(-e * Ki);
+	return s && (r = a), (c || l) && (r = o), (k(r) & 1n) == 1n && (r = k(-r)), {
+		isValid: s || c,
+		value: r
+	};
+}, Ji = (e) => Ni(Ui(e)), Yi = (e) => {
+	let t = Ti(e), n = t.slice(0, 32);
+	n[0] &= 248, n[31] &= 127, n[31] |= 64;
+	let r = t.slice(32), i = Ji(n), a = Bi.multiply(i);
+	return {
+		head: n,
+		prefix: r,
+		scalar: i,
+		point: a,
+		pointBytes: a.toBytes()
+	};
+}, Xi = (e) => Ii("sha512Async", wi(e, Si, "secretKey")).then(Yi), Zi = (e) => Xi(e).then((e) => e.pointBytes), Qi = async (e) => e[1](await Ii("sha512Async", e[0])), $i = (e, t, n) => {
+	let { pointBytes: r, scalar: i } = e, a = Ji(t), o = Bi.multiply(a).toBytes();
+	return [ki(o, r, n), (e) => {
+		let t = Ni(a + Ji(e) * i);
+		return wi(ki(o, Hi(t)), 64);
+	}];
+}, ea = async (e, t) => {
+	let n = Ti(e, "message"), r = await Xi(t);
+	return Qi($i(r, await Ii("sha512Async", r.prefix, n), n));
+}, ta = (e) => {
+	if (typeof e != "object" || !e) throw TypeError("expected valid options object");
+	return e.zip215 ?? !0;
+}, na = (e, t, n, r) => {
+	e = wi(e, 64, "signature"), t = wi(t, void 0, "message"), n = wi(n, Si, "publicKey");
+	let i = ta(r), a = e.subarray(0, Si), o = Ui(e.subarray(Si, 64)), s, c, l, u = Uint8Array.of(), d = !1;
+	try {
+		s = zi.fromBytes(n, i), c = zi.fromBytes(a, i), l = Bi.multiply(o, !1), u = ki(a, n, t), d = !0;
+	} catch {}
+	return [u, (e) => {
+		if (!d || !i && s.isSmallOrder()) return !1;
+		let t = Ji(e);
+		return c.add(s.multiply(t, !1)).subtract(l).clearCofactor().is0();
+	}];
+}, ra = async (e, t, n, r = {}) => Qi(na(e, t, n, r)), ia = {
+	sha512Async: async (e) => {
+		let t = globalThis?.crypto?.subtle;
+		if (!t) throw Error("crypto.subtle must be defined, consider polyfill");
+		return new Uint8Array(await t.digest("SHA-512", ki(e)));
+	},
+	sha512: void 0
+}, aa = (e) => wi(e === void 0 ? Ai() : e, Si, "seed"), oa = async (e) => {
+	let t = aa(e);
+	return {
+		secretKey: t,
+		publicKey: await Zi(t)
+	};
+}, sa = () => {
+	let e = [], t = Bi, n;
+	for (let r = 0; r < 33; r++) {
+		n = t, e.push(n);
+		for (let r = 1; r < 128; r++) n = n.add(t), e.push(n);
+		t = n.double();
+	}
+	return e;
+}, ca = void 0, la = (e, t) => {
+	let n = t.negate();
+	return e ? n : t;
+}, ua = (e) => {
+	let t = ca ||= sa(), n = Vi, r = Bi;
+	for (let i = 0; i < 33; i++) {
+		let a = Number(e & 255n);
+		e >>= 8n, a > 128 && (a -= 256, e += 1n);
+		let o = i * 128, s = o + Math.abs(a) - 1, c = i % 2 != 0, l = a < 0;
+		a === 0 ? r = r.add(la(c, t[o])) : n = n.add(la(l, t[s]));
+	}
+	if (e !== 0n) throw Error("invalid wnaf");
+	return {
+		p: n,
+		f: r
+	};
+}, da = /* @__PURE__ */ n({ ed25519: () => fa }), fa = {
+	async keygen() {
+		let { publicKey: e, secretKey: t } = await oa();
+		return {
+			publicKey: e,
+			signKey: t
+		};
+	},
+	sign: (e, t) => ea(t, e),
+	verify: (e, t, n) => ra(n, t, e, { zip215: !1 })
+}, pa = (e) => e, ma = {
+	async keygen() {
+		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
+		return {
+			publicKey: new Uint8Array(await crypto.subtle.exportKey("raw", e)),
+			signKey: new Uint8Array(await crypto.subtle.exportKey("pkcs8", t))
+		};
+	},
+	async sign(e, t) {
+		let n = await crypto.subtle.importKey("pkcs8", pa(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, pa(t)));
+	},
+	async verify(e, t, n) {
+		let r = await crypto.subtle.importKey("raw", pa(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, pa(n), pa(t));
+	}
+}, ha;
+async function ga() {
+	let { publicKey: e, signKey: t } = await ma.keygen();
+	return ma.verify(e, e, await ma.sign(t, e));
+}
+async function _a() {
+	return ha ??= ga().catch(() => !1), await ha ? ma : (await da).ed25519;
+}
+var va = async (...e) => (await _a()).verify(...e), ya = class extends $n {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -2710,25 +3418,25 @@ var _r = class extends hr {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = D(e);
+		}), this._rawKey = O(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: D(e),
-			additionalData: D(n)
+			iv: O(e),
+			additionalData: O(n)
 		};
-		return await this._api.encrypt(r, this._key, D(t));
+		return await this._api.encrypt(r, this._key, O(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: D(e),
-			additionalData: D(n)
+			iv: O(e),
+			additionalData: O(n)
 		};
-		return await this._api.decrypt(r, this._key, D(t));
+		return await this._api.decrypt(r, this._key, O(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -2737,15 +3445,15 @@ var _r = class extends hr {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, vr);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Rr);
 	}
-}, br = class {
+}, ba = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Gn.Aes128Gcm
+			value: nr.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2764,15 +3472,15 @@ var _r = class extends hr {
 		});
 	}
 	createEncryptionContext(e) {
-		return new yr(e);
+		return new ya(e);
 	}
-}, xr = class extends br {
+}, xa = class extends ba {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Gn.Aes256Gcm
+			value: nr.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2790,13 +3498,13 @@ var _r = class extends hr {
 			value: 16
 		});
 	}
-}, Sr = class {
+}, Sa = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Gn.ExportOnly
+			value: nr.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2815,21 +3523,21 @@ var _r = class extends hr {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new Rn("Export only");
+		throw new Yn("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Cr() {
+function Ca() {
 	return new Promise((e, t) => {
-		t(new Rn("Not supported"));
+		t(new Yn("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var wr = new Uint8Array([
+var wa = new Uint8Array([
 	115,
 	101,
 	99
-]), Tr = class {
+]), Ta = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2849,21 +3557,21 @@ var wr = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await Cr();
+		return await Ca();
 	}
 	async open(e, t) {
-		return await Cr();
+		return await Ca();
 	}
 	async export(e, t) {
-		let n = D(e);
-		if (n.byteLength > 8192) throw new On("Too long exporter context");
+		let n = O(e);
+		if (n.byteLength > 8192) throw new zn("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, wr, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, wa, new Uint8Array(n), t);
 		} catch (e) {
-			throw new Nn(e);
+			throw new Wn(e);
 		}
 	}
-}, Er = class extends Tr {}, Dr = class extends Tr {
+}, Ea = class extends Ta {}, Da = class extends Ta {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -2872,7 +3580,7 @@ var wr = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, Or = class extends Tr {
+}, Oa = class extends Ta {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -2909,97 +3617,97 @@ var wr = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = Jn(e.seq, e.baseNonce.byteLength);
-		return Zn(e.baseNonce, t).buffer;
+		let t = lr(e.seq, e.baseNonce.byteLength);
+		return hr(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new In("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new qn("Message limit reached");
 		e.seq += 1;
 	}
-}, kr = function(e, t, n, r) {
+}, ka = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ar = function(e, t, n, r, i) {
+}, Aa = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, jr, Mr = class {
+}, ja, Ma = class {
 	constructor() {
-		jr.set(this, Promise.resolve());
+		ja.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = kr(this, jr, "f");
-		return Ar(this, jr, t, "f"), await n, e;
+		}), n = ka(this, ja, "f");
+		return Aa(this, ja, t, "f"), await n, e;
 	}
 };
-jr = /* @__PURE__ */ new WeakMap();
+ja = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var Nr = function(e, t, n, r) {
+var Na = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Pr = function(e, t, n, r, i) {
+}, Pa = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Fr, Ir = class extends Or {
+}, Fa, Ia = class extends Oa {
 	constructor() {
-		super(...arguments), Fr.set(this, void 0);
+		super(...arguments), Fa.set(this, void 0);
 	}
-	async open(e, t = E.buffer) {
-		Pr(this, Fr, Nr(this, Fr, "f") ?? new Mr(), "f");
-		let n = await Nr(this, Fr, "f").lock(), r;
+	async open(e, t = D.buffer) {
+		Pa(this, Fa, Na(this, Fa, "f") ?? new Ma(), "f");
+		let n = await Na(this, Fa, "f").lock(), r;
 		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), D(e), D(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), O(e), O(t));
 		} catch (e) {
-			throw new Fn(e);
+			throw new Kn(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-Fr = /* @__PURE__ */ new WeakMap();
+Fa = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/senderContext.js
-var Lr = function(e, t, n, r) {
+var La = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Rr = function(e, t, n, r, i) {
+}, Ra = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, zr, Br = class extends Or {
+}, za, Ba = class extends Oa {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), zr.set(this, void 0), this.enc = r;
+		}), za.set(this, void 0), this.enc = r;
 	}
-	async seal(e, t = E.buffer) {
-		Rr(this, zr, Lr(this, zr, "f") ?? new Mr(), "f");
-		let n = await Lr(this, zr, "f").lock(), r;
+	async seal(e, t = D.buffer) {
+		Ra(this, za, La(this, za, "f") ?? new Ma(), "f");
+		let n = await La(this, za, "f").lock(), r;
 		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), D(e), D(t));
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), O(e), O(t));
 		} catch (e) {
-			throw new Pn(e);
+			throw new Gn(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-zr = /* @__PURE__ */ new WeakMap();
+za = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var Vr = new Uint8Array([
+var Va = new Uint8Array([
 	98,
 	97,
 	115,
@@ -3010,11 +3718,11 @@ var Vr = new Uint8Array([
 	110,
 	99,
 	101
-]), Hr = new Uint8Array([
+]), Ha = new Uint8Array([
 	101,
 	120,
 	112
-]), Ur = new Uint8Array([
+]), Ua = new Uint8Array([
 	105,
 	110,
 	102,
@@ -3024,11 +3732,11 @@ var Vr = new Uint8Array([
 	97,
 	115,
 	104
-]), Wr = new Uint8Array([
+]), Wa = new Uint8Array([
 	107,
 	101,
 	121
-]), Gr = new Uint8Array([
+]), Ga = new Uint8Array([
 	112,
 	115,
 	107,
@@ -3040,14 +3748,14 @@ var Vr = new Uint8Array([
 	97,
 	115,
 	104
-]), Kr = new Uint8Array([
+]), Ka = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), qr = new Uint8Array([
+]), qa = new Uint8Array([
 	72,
 	80,
 	75,
@@ -3058,7 +3766,7 @@ var Vr = new Uint8Array([
 	0,
 	0,
 	0
-]), Jr = class extends Hn {
+]), Ja = class extends $n {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -3080,10 +3788,10 @@ var Vr = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new On("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new On("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new On("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(qr), this._suiteId.set(Jn(this._kem.id, 2), 4), this._suiteId.set(Jn(this._kdf.id, 2), 6), this._suiteId.set(Jn(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new zn("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new zn("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new zn("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(qa), this._suiteId.set(lr(this._kem.id, 2), 4), this._suiteId.set(lr(this._kdf.id, 2), 6), this._suiteId.set(lr(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -3097,32 +3805,32 @@ var Vr = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? Un.Base : Un.Auth : e.senderKey === void 0 ? Un.Psk : Un.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? er.Base : er.Auth : e.senderKey === void 0 ? er.Psk : er.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? Un.Base : Un.Auth : e.senderPublicKey === void 0 ? Un.Psk : Un.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? er.Base : er.Auth : e.senderPublicKey === void 0 ? er.Psk : er.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = E.buffer) {
+	async seal(e, t, n = D.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = E.buffer) {
+	async open(e, t, n = D.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? E : $n(n.psk.id), i = await this._kdf.labeledExtract(E, Gr, r), a = n.info === void 0 ? E : $n(n.info), o = await this._kdf.labeledExtract(E, Ur, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? D : _r(n.psk.id), i = await this._kdf.labeledExtract(D, Ga, r), a = n.info === void 0 ? D : _r(n.info), o = await this._kdf.labeledExtract(D, Ua, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? E : $n(n.psk.key), l = this._kdf.buildLabeledIkm(Kr, c), u = this._kdf.buildLabeledInfo(Hr, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === Gn.ExportOnly) return {
+		let c = n.psk === void 0 ? D : _r(n.psk.key), l = this._kdf.buildLabeledIkm(Ka, c), u = this._kdf.buildLabeledInfo(Ha, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === nr.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(Wr, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Vr, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(Wa, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Va, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -3133,28 +3841,28 @@ var Vr = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new Dr(this._api, this._kdf, i.exporterSecret, n) : new Br(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new Da(this._api, this._kdf, i.exporterSecret, n) : new Ba(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new Er(this._api, this._kdf, r.exporterSecret) : new Ir(this._api, this._kdf, r);
+		return r.key === void 0 ? new Ea(this._api, this._kdf, r.exporterSecret) : new Ia(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new On("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new zn("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new On("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new On("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new On("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new zn("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new zn("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new zn("Too long psk.id");
 		}
 	}
-}, Yr = class extends ir {
+}, Ya = class extends Sr {
 	constructor() {
-		let e = new tr(), t = new _r(Wn.DhkemP256HkdfSha256, e);
-		super(Wn.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new yr(), t = new Fr(tr.DhkemP256HkdfSha256, e);
+		super(tr.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Wn.DhkemP256HkdfSha256
+			value: tr.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3177,7 +3885,7 @@ var Vr = new Uint8Array([
 			value: 32
 		});
 	}
-}, Xr = class extends Jr {}, Zr = class extends Yr {}, Qr = class extends tr {}, $r = "X25519", ei = new Uint8Array([
+}, Xa = class extends Ja {}, Za = class extends Ya {}, Qa = class extends yr {}, $a = "X25519", eo = new Uint8Array([
 	48,
 	46,
 	2,
@@ -3194,10 +3902,10 @@ var Vr = new Uint8Array([
 	34,
 	4,
 	32
-]), ti = /* @__PURE__ */ (() => {
+]), to = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), ni = class extends Hn {
+})(), no = class extends $n {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -3229,22 +3937,22 @@ var Vr = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: $r }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = ei;
+		}), this._alg = { name: $a }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = eo;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new kn(e);
+			throw new Bn(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(D(e), !0);
+			return await this._importRawKey(O(e), !0);
 		} catch (e) {
-			throw new An(e);
+			throw new Vn(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -3252,17 +3960,17 @@ var Vr = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return Xn(t.d).buffer;
+			return dr(t.d).buffer;
 		} catch (e) {
-			throw new kn(e);
+			throw new Bn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(D(e), !1);
+			return await this._importRawKey(O(e), !1);
 		} catch (e) {
-			throw new An(e);
+			throw new Vn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -3272,27 +3980,27 @@ var Vr = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new An(e);
+			throw new Vn(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey($r, !0, ar);
+			return await this._api.generateKey($a, !0, Cr);
 		} catch (e) {
-			throw new Rn(e);
+			throw new Yn(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = D(e), n = await this._hkdf.labeledExtract(E, or, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, sr, E, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = O(e), n = await this._hkdf.labeledExtract(D, wr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Tr, D, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new Ln(e);
+			throw new Jn(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -3302,13 +4010,13 @@ var Vr = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", ti.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: $r,
+				let t = await this._api.importKey("raw", to.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: $a,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new An(e);
+				throw new Vn(e);
 			}
 		}
 	}
@@ -3316,11 +4024,11 @@ var Vr = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: $r,
+				name: $a,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new kn(e);
+			throw new Bn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -3330,26 +4038,26 @@ var Vr = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== $r) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== $a) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, ar);
+		return await this._api.importKey("jwk", e, this._alg, !0, Cr);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, ar);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Cr);
 	}
-}, ri = class extends ir {
+}, ro = class extends Sr {
 	constructor() {
-		let e = new tr();
-		super(Wn.DhkemX25519HkdfSha256, new ni(e), e), Object.defineProperty(this, "id", {
+		let e = new yr();
+		super(tr.DhkemX25519HkdfSha256, new no(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Wn.DhkemX25519HkdfSha256
+			value: tr.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3374,26 +4082,26 @@ var Vr = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function O(e) {
+function j(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function ii(e) {
+function io(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function ai(e) {
+function ao(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function oi(e) {
+function oo(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -3401,102 +4109,102 @@ function oi(e) {
 		return n;
 	}
 }
-function si(e, t) {
+function so(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function ci(e) {
+function co(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function li(e, t) {
+function lo(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, ii(n));
+			let r = await e.digest(t, io(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await ui(n, t), ii(r));
+			let i = await e.sign("HMAC", await uo(n, t), io(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await ui(n, t), ii(r), ii(i));
+			return e.verify("HMAC", await uo(n, t), io(r), io(i));
 		}
 	};
 }
-function ui(e, t) {
-	return crypto.subtle.importKey("raw", ii(e), {
+function uo(e, t) {
+	return crypto.subtle.importKey("raw", io(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function di(e) {
+function fo(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(O(t), O(n));
+			let r = await e.extract(j(t), j(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(O(t), O(n), r);
+			let i = await e.expand(j(t), j(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var fi = { randomBytes(e) {
+var po = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, pi = class extends Error {
+} }, mo = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, k = class extends pi {
+}, M = class extends mo {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, mi = class extends pi {
+}, ho = class extends mo {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, hi = class extends pi {
+}, go = class extends mo {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, gi = class extends pi {
+}, _o = class extends mo {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, _i = class extends pi {
+}, vo = class extends mo {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, A = class extends pi {
+}, N = class extends mo {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function vi(e, t, n) {
+async function yo(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: O(t),
-					info: O(i)
-				}, O(r), a ? O(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: j(t),
+					info: j(i)
+				}, j(r), a ? j(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new _i(`${e}`);
+				throw new vo(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: O(r)
-			}, O(t), i ? O(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: j(r)
+			}, j(t), i ? j(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -3505,38 +4213,38 @@ async function vi(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: O(i)
+				info: j(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(O(t), r))
+				secret: new Uint8Array(await a.export(j(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: O(a),
-					enc: O(r)
+					info: j(a),
+					enc: j(r)
 				});
-				return new Uint8Array(await o.export(O(t), i));
+				return new Uint8Array(await o.export(j(t), i));
 			} catch (e) {
-				throw new _i(`${e}`);
+				throw new vo(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? yi(t) : t;
-				return await n.kem.deserializePrivateKey(O(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? bo(t) : t;
+				return await n.kem.deserializePrivateKey(j(r));
 			} catch (e) {
-				throw new _i(`${e}`);
+				throw new vo(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(O(e));
+				return await n.kem.deserializePublicKey(j(e));
 			} catch (e) {
-				throw new _i(`${e}`);
+				throw new vo(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -3552,11 +4260,11 @@ async function vi(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new _i(`${e}`);
+				throw new vo(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(O(e));
+			let t = await n.kem.deriveKeyPair(j(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -3573,50 +4281,34 @@ async function vi(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function yi(e) {
+function bo(e) {
 	let t = 66 - e.byteLength;
-	return si(new Uint8Array(t), e);
+	return so(new Uint8Array(t), e);
 }
 // src/lib/e2ee/suite.ts
-var bi = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", xi = (e) => e, Si = {
-	async keygen() {
-		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
-		return {
-			publicKey: new Uint8Array(await crypto.subtle.exportKey("raw", e)),
-			signKey: new Uint8Array(await crypto.subtle.exportKey("pkcs8", t))
-		};
-	},
-	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", xi(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, xi(t)));
-	},
-	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", xi(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, xi(n), xi(t));
-	}
-}, Ci = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", xi(t), "AES-GCM", !1, [e]), o = {
+var xo = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", So = (e) => e, Co = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", So(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: xi(n),
-		additionalData: xi(r)
+		iv: So(n),
+		additionalData: So(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, xi(i)));
-}, wi = {
-	encrypt: Ci("encrypt"),
-	decrypt: Ci("decrypt")
-}, Ti = _(g("HPKE-v1KEM"), v(32, 2));
-function Ei(e) {
+	return new Uint8Array(await crypto.subtle[e](o, a, So(i)));
+}, wo = {
+	encrypt: Co("encrypt"),
+	decrypt: Co("decrypt")
+}, To = y(v("HPKE-v1KEM"), b(32, 2));
+function Eo(e) {
 	let t = /* @__PURE__ */ new WeakMap();
 	return {
 		...e,
 		async deriveKeyPair(n) {
-			let r = await e.deriveKeyPair(n), i = _(Ti, g("dkp_prk"), n);
+			let r = await e.deriveKeyPair(n), i = y(To, v("dkp_prk"), n);
 			return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
 		},
 		async exportPrivateKey(n) {
 			let r = t.get(n);
 			if (!r) return e.exportPrivateKey(n);
-			let i = _(v(32, 2), Ti, g("sk"));
+			let i = y(b(32, 2), To, v("sk"));
 			return new Uint8Array(await crypto.subtle.deriveBits({
 				name: "HKDF",
 				hash: "SHA-256",
@@ -3626,53 +4318,66 @@ function Ei(e) {
 		}
 	};
 }
-async function Di() {
-	let e = new Xr({
-		kem: new ri(),
-		kdf: new Qr(),
-		aead: new br()
+var Do = {
+	createKem: () => new ro(),
+	async derivePublicKey(e) {
+		let t = new ro(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
+		return new Uint8Array(await crypto.subtle.deriveBits({
+			name: "X25519",
+			public: n
+		}, await t.deserializePrivateKey(e), 256));
+	}
+}, Oo;
+async function ko() {
+	let e = Do.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await Do.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
+	return await e.deriveKeyPair(r), r.join() === new Uint8Array(await e.serializePublicKey(n)).join();
+}
+async function Ao() {
+	return Oo ??= ko().catch(() => !1), await Oo ? Do : di;
+}
+async function jo() {
+	let [e, t] = await Promise.all([Ao(), _a()]), n = new Xa({
+		kem: e.createKem(),
+		kdf: new Qa(),
+		aead: new ba()
 	});
 	return {
-		name: bi,
-		kdf: di(new Qr()),
-		hash: li(crypto.subtle, "SHA-256"),
-		hpke: Ei(await vi({
+		name: xo,
+		kdf: fo(new Qa()),
+		hash: lo(crypto.subtle, "SHA-256"),
+		hpke: Eo(await yo({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, wi, e)),
-		signature: Si,
-		rng: fi
+		}, wo, n)),
+		signature: t,
+		rng: po
 	};
 }
-async function Oi({ hpke: e }, t) {
-	let n = await e.importPublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
-	return new Uint8Array(await crypto.subtle.deriveBits({
-		name: "X25519",
-		public: n
-	}, await e.importPrivateKey(t), 256));
+async function Mo(e) {
+	return (await Ao()).derivePublicKey(e);
 }
 // src/lib/e2ee/chatkeys.ts
-var ki = 16, Ai = 12, ji = 1024, Mi = /* @__PURE__ */ new Uint8Array();
-async function Ni(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ai));
-	return _(r, await wi.encrypt(e, r, t, n));
+var No = 16, Po = 12, Fo = 1024, Io = /* @__PURE__ */ new Uint8Array();
+async function Lo(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Po));
+	return y(r, await wo.encrypt(e, r, t, n));
 }
-var Pi = class {
+var Ro = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= ji) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Fo) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = _(...[...this.keys].flatMap(([e, t]) => [v(e, 4), t])), n = await Ni(e, Mi, t);
-		return t.fill(0), x(n);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await Lo(e, Io, t);
+		return t.fill(0), S(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new w(S(t)), i = await wi.decrypt(e, r.take(Ai), Mi, r.take(r.left));
-		for (let e = new w(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(ki)];
+		let r = new T(C(t)), i = await wo.decrypt(e, r.take(Po), Io, r.take(r.left));
+		for (let e = new T(i); e.left > 0;) {
+			let [t, r] = [e.integer(4), e.take(No)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -3680,21 +4385,21 @@ var Pi = class {
 	async seal(e, t, n) {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
-		let i = v(e, 4);
-		return x(_(i, await Ni(r, _(i, g(t)), g(JSON.stringify(n)))));
+		let i = b(e, 4);
+		return S(y(i, await Lo(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new w(S(t)), r = n.integer(4), i = n.take(Ai), a = this.keys.get(r);
+		let n = new T(C(t)), r = n.integer(4), i = n.take(Po), a = this.keys.get(r);
 		return a ? {
-			fields: mt(await wi.decrypt(a, i, _(v(r, 4), g(e)), n.take(n.left))),
-			nonce: ee(i)
+			fields: wt(await wo.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			nonce: ie(i)
 		} : null;
 	}
 	erase() {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, j = {
+}, P = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -3712,16 +4417,16 @@ var Pi = class {
 	permitted: 160,
 	excluded: 161
 };
-function Fi(e) {
+function zo(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw C();
+			if (t < 1 || t > 3) throw w();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw C();
+		if (n + a > e.length) throw w();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -3730,68 +4435,68 @@ function Fi(e) {
 	}
 	return t;
 }
-function M(e, t) {
-	return Fi(N(e, t));
+function F(e, t) {
+	return zo(I(e, t));
 }
-function N(e, t) {
-	if (e?.tag !== t) throw C();
+function I(e, t) {
+	if (e?.tag !== t) throw w();
 	return e.content;
 }
-function Ii(e) {
+function Bo(e) {
 	let t = [], n = 0;
-	for (let r of N(e, j.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of I(e, P.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var Li = (e) => String.fromCharCode(...e);
-function Ri(e) {
-	let t = Li(N(e, e?.tag === j.time ? j.time : j.utcTime)), n = e?.tag === j.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw C();
+var Vo = (e) => String.fromCharCode(...e);
+function Ho(e) {
+	let t = Vo(I(e, e?.tag === P.time ? P.time : P.utcTime)), n = e?.tag === P.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw w();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function zi(e) {
-	if (e.length === 0 || e[0] >= 128) throw C();
+function Uo(e) {
+	if (e.length === 0 || e[0] >= 128) throw w();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
-var Bi = [
-	j.email,
-	j.dns,
-	j.uri,
-	j.address
+var Wo = [
+	P.email,
+	P.dns,
+	P.uri,
+	P.address
 ];
-function Vi(e, t) {
+function Go(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== j.address && !Hi(t) ? !1 : (r.length === 0 || r.some((e) => Ui(t, e))) && !n.some((e) => !e.permitted && Ui(t, e));
+	return t.tag !== P.address && !Ko(t) ? !1 : (r.length === 0 || r.some((e) => qo(t, e))) && !n.some((e) => !e.permitted && qo(t, e));
 }
-function Hi(e) {
-	let t = Li(e.content).toLowerCase(), n = e.tag === j.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === j.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === j.uri && /^[\d.]+$/.test(n ?? "");
+function Ko(e) {
+	let t = Vo(e.content).toLowerCase(), n = e.tag === P.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === P.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === P.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function Ui(e, { permitted: t, base: n }) {
-	if (e.tag === j.address) {
+function qo(e, { permitted: t, base: n }) {
+	if (e.tag === P.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = Hi(e), i = Li(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === j.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === j.email && a >= 0) return r === o && Li(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = Ko(e), i = Vo(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === P.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === P.email && a >= 0) return r === o && Vo(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var Wi = "2.5.29.32.0";
-function Gi(e) {
+var Jo = "2.5.29.32.0";
+function Yo(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [Wi];
+	], i = [Jo];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Wi && (i.includes(e) || i.includes(Wi)));
-		if (o.asserted.includes(Wi) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Wi || e.subject === Wi)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Wi)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Jo && (i.includes(e) || i.includes(Jo)));
+		if (o.asserted.includes(Jo) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Jo || e.subject === Jo)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Jo)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -3799,23 +4504,23 @@ function Gi(e) {
 	return !0;
 }
 // src/lib/account/signature.ts
-var { subtle: Ki } = crypto, qi = 1024, Ji = {
+var { subtle: Xo } = crypto, Zo = 1024, Qo = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, Yi = {
+}, $o = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, Xi = {
+}, es = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, Zi = {
+}, ts = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, Qi = {
+}, ns = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -3842,19 +4547,19 @@ var { subtle: Ki } = crypto, qi = 1024, Ji = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function $i(e) {
-	if (!e) throw C();
-	let [t, n] = M(e, j.sequence), [r, i] = M(t, j.sequence), a;
-	switch (Ii(r)) {
+function rs(e) {
+	if (!e) throw w();
+	let [t, n] = F(e, P.sequence), [r, i] = F(t, P.sequence), a;
+	switch (Bo(r)) {
 		case "1.2.840.10045.2.1":
-			a = Ji[Ii(i)];
+			a = Qo[Bo(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = M(Fi(N(n, j.bits).slice(1))[0], j.sequence);
-			ea(N(e, j.integer)) >= qi && (a = "RSA");
+			let [e] = F(zo(I(n, P.bits).slice(1))[0], P.sequence);
+			is(I(e, P.integer)) >= Zo && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -3862,94 +4567,94 @@ function $i(e) {
 		kind: a
 	} : null;
 }
-function ea(e) {
+function is(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function ta(e) {
-	let [t, n] = M(e, j.sequence);
-	return Ii(t) === "1.2.840.113549.1.1.10" ? na(n) : Qi[Ii(t)] ?? null;
+function as(e) {
+	let [t, n] = F(e, P.sequence);
+	return Bo(t) === "1.2.840.113549.1.1.10" ? os(n) : ns[Bo(t)] ?? null;
 }
-function na(e) {
+function os(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
 		162,
 		163
 	].map((t) => {
-		let n = M(e, j.sequence).find((e) => e.tag === t);
-		return n && Fi(n.content)[0];
+		let n = F(e, P.sequence).find((e) => e.tag === t);
+		return n && zo(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => Xi[Ii(M(e, j.sequence)[0])], [o, s] = M(n, j.sequence), c = a(t);
-	return !c || Ii(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : zi(N(r, j.integer)) === Zi[c] ? {
+	let a = (e) => es[Bo(F(e, P.sequence)[0])], [o, s] = F(n, P.sequence), c = a(t);
+	return !c || Bo(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Uo(I(r, P.integer)) === ts[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function ra(e, t) {
+function ss(e, t) {
 	let n = new Uint8Array(2 * t);
-	return M(Fi(e)[0], j.sequence).forEach((e, r) => {
-		let i = N(e, j.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw C();
+	return F(zo(e)[0], P.sequence).forEach((e, r) => {
+		let i = I(e, P.integer), a = i.slice(+(i[0] === 0));
+		if (r > 1 || a.length > t) throw w();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function ia({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => Ki.importKey("spki", e, t, !1, ["verify"]);
+async function cs({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => Xo.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && Ki.verify(t, await a(t), i, r);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && Ki.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && e.length === 44 && va(e.slice(12), r, i);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && Xo.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), ra(i, Yi[t]), r);
-		default: return t === "RSA" && Ki.verify({
+		}), ss(i, $o[t]), r);
+		default: return t === "RSA" && Xo.verify({
 			name: n.name,
-			saltLength: Zi[n.hash]
+			saltLength: ts[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/lib/account/certificate.ts
-var aa = 100;
-function oa(e, t, n) {
+var ls = 100;
+function us(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
-			let e = N(t, j.bits).slice(1);
+			let e = I(t, P.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = M(t, j.sequence).filter((e) => Bi.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = F(t, P.sequence).filter((e) => Wo.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of M(t, j.sequence)) e.tag === j.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = zi(N(e, j.integer));
+			for (let e of F(t, P.sequence)) e.tag === P.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Uo(I(e, P.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = M(t, j.sequence).flatMap((e) => Fi(e.content).map((t) => {
-				let [n] = M(t, j.sequence);
-				if (!n || e.tag !== j.permitted && e.tag !== j.excluded) throw C();
+			let e = F(t, P.sequence).flatMap((e) => zo(e.content).map((t) => {
+				let [n] = F(t, P.sequence);
+				if (!n || e.tag !== P.permitted && e.tag !== P.excluded) throw w();
 				return {
-					permitted: e.tag === j.permitted,
+					permitted: e.tag === P.permitted,
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => Bi.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => Wo.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = M(t, j.sequence).map((e) => Ii(M(e, j.sequence)[0])), !0;
-		case "2.5.29.33": return n.policies.mappings = M(t, j.sequence).map((e) => {
-			let [t, n] = M(e, j.sequence);
+		case "2.5.29.32": return n.policies.asserted = F(t, P.sequence).map((e) => Bo(F(e, P.sequence)[0])), !0;
+		case "2.5.29.33": return n.policies.mappings = F(t, P.sequence).map((e) => {
+			let [t, n] = F(e, P.sequence);
 			return {
-				issuer: Ii(t),
-				subject: Ii(n)
+				issuer: Bo(t),
+				subject: Bo(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of M(t, j.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = zi(e.content);
+			for (let e of F(t, P.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Uo(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = M(t, j.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Ii(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = zi(N(t, j.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = F(t, P.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Bo(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = Uo(I(t, P.integer)), !0;
 		default: return !1;
 	}
 }
-function sa(e) {
+function ds(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -3966,37 +4671,37 @@ function sa(e) {
 			inhibitAny: Infinity
 		}
 	}, n = /* @__PURE__ */ new Set();
-	for (let r of e ? M(M(e, j.extensions)[0], j.sequence) : []) {
-		let [e, ...i] = M(r, j.sequence), a = Ii(e);
-		if (n.has(a)) throw C();
+	for (let r of e ? F(F(e, P.extensions)[0], P.sequence) : []) {
+		let [e, ...i] = F(r, P.sequence), a = Bo(e);
+		if (n.has(a)) throw w();
 		n.add(a);
-		let o = i[0]?.tag === j.boolean && i[0].content[0] !== 0, s = N(i.at(-1), j.octets), c = a.startsWith("2.5.29.") && oa(a, Fi(s)[0], t);
+		let o = i[0]?.tag === P.boolean && i[0].content[0] !== 0, s = I(i.at(-1), P.octets), c = a.startsWith("2.5.29.") && us(a, zo(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function ca(e) {
-	let t = Fi(e), [n, r, i] = M(t[0], j.sequence), a = M(n, j.sequence), o = a[0]?.tag === j.version ? zi(N(M(a.shift(), j.version)[0], j.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !b(N(r, j.sequence), N(c, j.sequence))) throw C();
-	zi(N(s, j.integer));
-	let [m, h] = M(u, j.sequence), g = sa(o === 3 ? p.find((e) => e.tag === j.extensions) : void 0);
+function fs(e) {
+	let t = zo(e), [n, r, i] = F(t[0], P.sequence), a = F(n, P.sequence), o = a[0]?.tag === P.version ? Uo(I(F(a.shift(), P.version)[0], P.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(I(r, P.sequence), I(c, P.sequence))) throw w();
+	Uo(I(s, P.integer));
+	let [m, h] = F(u, P.sequence), g = ds(o === 3 ? p.find((e) => e.tag === P.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === j.dns).map((e) => Li(e.content)),
-		from: Ri(m),
-		until: Ri(h),
-		publicKey: $i(f),
+		names: g.altNames.filter((e) => e.tag === P.dns).map((e) => Vo(e.content)),
+		from: Ho(m),
+		until: Ho(h),
+		publicKey: rs(f),
 		issuer: l.whole,
 		subject: d.whole,
-		selfIssued: b(l.whole, d.whole),
+		selfIssued: x(l.whole, d.whole),
 		signed: n.whole,
-		scheme: ta(r),
-		signature: N(i, j.bits).slice(1)
+		scheme: as(r),
+		signature: I(i, P.bits).slice(1)
 	};
 }
-var la = {
+var ps = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -4011,59 +4716,59 @@ var la = {
 		hash: "SHA-256"
 	}
 };
-async function ua({ publicKey: e }, t, n) {
-	let r = e && la[e.kind];
-	return e && r ? ia(e, r, t, n) : !1;
+async function ms({ publicKey: e }, t, n) {
+	let r = e && ps[e.kind];
+	return e && r ? cs(e, r, t, n) : !1;
 }
-function da(e, t) {
+function hs(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function fa(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => b(e.der, t.der)) && e.every((e) => e.altNames.every((e) => Vi(t.subtrees, e))) && (!n || Gi(e));
+function gs(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => Go(t.subtrees, e))) && (!n || Yo(e));
 }
-async function pa(e, t, n) {
-	let [r, ...i] = e.map(ca);
-	if (!r || !da(r, n)) return null;
-	if (t.some((e) => b(e, r.der))) return r;
+async function _s(e, t, n) {
+	let [r, ...i] = e.map(fs);
+	if (!r || !hs(r, n)) return null;
+	if (t.some((e) => x(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [ca(e)];
+			return [fs(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => da(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => hs(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !b(l.subject, t) || ++s > aa || !fa(e, l, o)) && await ia(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > ls || !gs(e, l, o)) && await cs(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var ma = new xr(), ha = new Sr();
-async function ga(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await ya(e, t, a, i).createSenderContext({
-		recipientPublicKey: va,
+var vs = new xa(), ys = new Sa();
+async function bs(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await Cs(e, t, a, i).createSenderContext({
+		recipientPublicKey: Ss,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: ba(o)
+		context: ws(o)
 	};
 }
-async function _a(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await ya(e, t, a, r).createRecipientContext({
-		recipientKey: va,
+async function xs(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await Cs(e, t, a, r).createRecipientContext({
+		recipientKey: Ss,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), ba(o);
+	return a.fill(0), ws(o);
 }
-var va = {};
-function ya({ id: e }, t, n, r) {
-	return new Xr({
+var Ss = {};
+function Cs({ id: e }, t, n, r) {
+	return new Xa({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -4072,94 +4777,94 @@ function ya({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new Qr(),
+		kdf: new Qa(),
 		aead: t
 	});
 }
-function ba(e) {
+function ws(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
-		export: async (t, n) => new Uint8Array(await e.export(g(t), n))
+		export: async (t, n) => new Uint8Array(await e.export(v(t), n))
 	};
 }
 // node_modules/@noble/hashes/_u64.js
-var xa = /* @__PURE__ */ BigInt(2 ** 32 - 1), Sa = /* @__PURE__ */ BigInt(32);
-function Ca(e, t = !1) {
+var Ts = /* @__PURE__ */ BigInt(2 ** 32 - 1), Es = /* @__PURE__ */ BigInt(32);
+function Ds(e, t = !1) {
 	return t ? {
-		h: Number(e & xa),
-		l: Number(e >> Sa & xa)
+		h: Number(e & Ts),
+		l: Number(e >> Es & Ts)
 	} : {
-		h: Number(e >> Sa & xa) | 0,
-		l: Number(e & xa) | 0
+		h: Number(e >> Es & Ts) | 0,
+		l: Number(e & Ts) | 0
 	};
 }
-function wa(e, t = !1) {
+function Os(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Ca(e[a], t);
+		let { h: n, l: o } = Ds(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var Ta = (e, t, n) => e << n | t >>> 32 - n, Ea = (e, t, n) => t << n | e >>> 32 - n, Da = (e, t, n) => t << n - 32 | e >>> 64 - n, Oa = (e, t, n) => e << n - 32 | t >>> 64 - n;
+var ks = (e, t, n) => e << n | t >>> 32 - n, As = (e, t, n) => t << n | e >>> 32 - n, js = (e, t, n) => t << n - 32 | e >>> 64 - n, Ms = (e, t, n) => e << n - 32 | t >>> 64 - n;
 // node_modules/@noble/hashes/utils.js
-function ka(e) {
+function Ns(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Aa(e, t = "") {
+function Ps(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function ja(e, t, n = "") {
-	let r = ka(e), i = e?.length, a = t !== void 0;
+function Fs(e, t, n = "") {
+	let r = Ns(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Ma(e) {
+function Is(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	Aa(e.outputLen), Aa(e.blockLen);
+	Ps(e.outputLen), Ps(e.blockLen);
 }
-function Na(e, t = !0) {
+function Ls(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function Pa(e, t) {
-	ja(e, void 0, "digestInto() output");
+function Rs(e, t) {
+	Fs(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function Fa(e) {
+function zs(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function Ia(...e) {
+function Bs(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function La(e) {
+function Vs(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function Ra(e, t) {
+function Hs(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var za = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Ba(e) {
+var Us = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Ws(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function Va(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Ba(e[t]);
+function Gs(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Ws(e[t]);
 	return e;
 }
-var Ha = za ? (e) => e : Va;
-function Ua(e, t = {}) {
+var Ks = Us ? (e) => e : Gs;
+function qs(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var Wa = (e) => ({ oid: Uint8Array.from([
+var Js = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -4171,36 +4876,36 @@ var Wa = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), Ga = BigInt(0), Ka = BigInt(1), qa = BigInt(2), Ja = BigInt(7), Ya = BigInt(256), Xa = BigInt(113), Za = [], Qa = [], $a = [];
-for (let e = 0, t = Ka, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], Za.push(2 * (5 * r + n)), Qa.push((e + 1) * (e + 2) / 2 % 64);
-	let i = Ga;
-	for (let e = 0; e < 7; e++) t = (t << Ka ^ (t >> Ja) * Xa) % Ya, t & qa && (i ^= Ka << (Ka << BigInt(e)) - Ka);
-	$a.push(i);
+]) }), Ys = BigInt(0), Xs = BigInt(1), Zs = BigInt(2), Qs = BigInt(7), $s = BigInt(256), ec = BigInt(113), tc = [], nc = [], rc = [];
+for (let e = 0, t = Xs, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], tc.push(2 * (5 * r + n)), nc.push((e + 1) * (e + 2) / 2 % 64);
+	let i = Ys;
+	for (let e = 0; e < 7; e++) t = (t << Xs ^ (t >> Qs) * ec) % $s, t & Zs && (i ^= Xs << (Xs << BigInt(e)) - Xs);
+	rc.push(i);
 }
-var eo = wa($a, !0), to = eo[0], no = eo[1], ro = (e, t, n) => n > 32 ? Da(e, t, n) : Ta(e, t, n), io = (e, t, n) => n > 32 ? Oa(e, t, n) : Ea(e, t, n);
-function ao(e, t = 24) {
+var ic = Os(rc, !0), ac = ic[0], oc = ic[1], sc = (e, t, n) => n > 32 ? js(e, t, n) : ks(e, t, n), cc = (e, t, n) => n > 32 ? Ms(e, t, n) : As(e, t, n);
+function lc(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = ro(a, o, 1) ^ n[r], c = io(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = sc(a, o, 1) ^ n[r], c = cc(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = Qa[n], a = ro(t, i, r), o = io(t, i, r), s = Za[n];
+			let r = nc[n], a = sc(t, i, r), o = cc(t, i, r), s = tc[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= to[r], e[1] ^= no[r];
+		e[0] ^= ac[r], e[1] ^= oc[r];
 	}
-	Ia(n);
+	Bs(n);
 }
-var oo = class e {
+var uc = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -4213,17 +4918,17 @@ var oo = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Aa(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Fa(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Ps(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = zs(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		Ha(this.state32), ao(this.state32, this.rounds), Ha(this.state32), this.posOut = 0, this.pos = 0;
+		Ks(this.state32), lc(this.state32, this.rounds), Ks(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Na(this), ja(e);
+		Ls(this), Fs(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -4239,7 +4944,7 @@ var oo = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Na(this, !1), ja(e), this.finish();
+		Ls(this, !1), Fs(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -4253,94 +4958,94 @@ var oo = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return Aa(e), this.xofInto(new Uint8Array(e));
+		return Ps(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (Pa(e, this), this.finished) throw Error("digest() was already called");
+		if (Rs(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, Ia(this.state);
+		this.destroyed = !0, Bs(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, so = /* @__PURE__ */ ((e, t, n, r = {}) => Ua(() => new oo(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Wa(8)), { subtle: co } = crypto, lo = co, uo = { name: "ML-KEM-768" }, fo = "raw-public", po = async (e, t) => new Uint8Array(await co.deriveBits({
+}, dc = /* @__PURE__ */ ((e, t, n, r = {}) => qs(() => new uc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Js(8)), { subtle: fc } = crypto, pc = fc, mc = { name: "ML-KEM-768" }, hc = "raw-public", gc = async (e, t) => new Uint8Array(await fc.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), mo = async (e, t = "raw") => new Uint8Array(await co.exportKey(t, e)), ho = new Zr(), go = {
+}, e, 256)), _c = async (e, t = "raw") => new Uint8Array(await fc.exportKey(t, e)), vc = new Za(), yc = {
 	id: 16,
 	async generate() {
-		let e = await co.generateKey({
+		let e = await fc.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return _o(e.privateKey, await mo(e.publicKey));
+		return bc(e.privateKey, await _c(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await ho.encap({ recipientPublicKey: await vo(e) });
+		let { enc: t, sharedSecret: n } = await vc.encap({ recipientPublicKey: await xc(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function _o(e, t) {
+function bc(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await vo(t)
+				publicKey: await xc(t)
 			};
-			return new Uint8Array(await ho.decap({
+			return new Uint8Array(await vc.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw C();
+				throw w();
 			}));
 		}
 	};
 }
-var vo = (e) => ho.deserializePublicKey(e).catch(() => {
-	throw C();
-}), yo = 1184, bo = 1088, xo = {
+var xc = (e) => vc.deserializePublicKey(e).catch(() => {
+	throw w();
+}), Sc = 1184, Cc = 1088, wc = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([co.generateKey(uo, !1, ["encapsulateBits", "decapsulateBits"]), co.generateKey("X25519", !1, ["deriveBits"])]);
-		return So(async (t) => new Uint8Array(await lo.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, _(await mo(e.publicKey, fo), await mo(t.publicKey)));
+		let [e, t] = await Promise.all([fc.generateKey(mc, !1, ["encapsulateBits", "decapsulateBits"]), fc.generateKey("X25519", !1, ["deriveBits"])]);
+		return Tc(async (t) => new Uint8Array(await pc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await _c(e.publicKey, hc), await _c(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw C();
-		let t = e.slice(yo), [n, r, i] = await Promise.all([
-			co.importKey(fo, e.slice(0, yo), uo, !0, ["encapsulateBits"]).catch(() => {
-				throw C();
+		if (e.length !== 1216) throw w();
+		let t = e.slice(Sc), [n, r, i] = await Promise.all([
+			fc.importKey(hc, e.slice(0, Sc), mc, !0, ["encapsulateBits"]).catch(() => {
+				throw w();
 			}),
-			co.importKey("raw", t, "X25519", !0, []),
-			co.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await lo.encapsulateBits("ML-KEM-768", n), s = await mo(i.publicKey), c = Co(new Uint8Array(a), await po(i.privateKey, r), s, t);
+			fc.importKey("raw", t, "X25519", !0, []),
+			fc.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await pc.encapsulateBits("ML-KEM-768", n), s = await _c(i.publicKey), c = Ec(new Uint8Array(a), await gc(i.privateKey, r), s, t);
 		return {
-			enc: _(new Uint8Array(o), s),
+			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function So(e, t, n) {
+function Tc(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw C();
-			let i = r.slice(bo), a = await co.importKey("raw", i, "X25519", !0, []);
-			return Co(await e(r.slice(0, bo)), await po(t, a), i, n.slice(yo));
+			if (r.length !== 1120) throw w();
+			let i = r.slice(Cc), a = await fc.importKey("raw", i, "X25519", !0, []);
+			return Ec(await e(r.slice(0, Cc)), await gc(t, a), i, n.slice(Sc));
 		}
 	};
 }
-function Co(e, t, n, r) {
-	let i = _(e, t, n, r, g("\\.//^\\")), a = so(i);
+function Ec(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = dc(i);
 	for (let n of [
 		e,
 		t,
@@ -4348,21 +5053,21 @@ function Co(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var wo;
-function To() {
-	return wo ??= xo.generate().then(() => !0, () => !1), wo;
+var Dc;
+function Oc() {
+	return Dc ??= wc.generate().then(() => !0, () => !1), Dc;
 }
 // src/lib/e2ee/connectorcert.ts
-var Eo = 2400, Do = 5, Oo = 2 ** 40, ko = 8192, Ao = 3e5, jo = 864e5, Mo = [
+var kc = 2400, Ac = 5, jc = 2 ** 40, Mc = 8192, Nc = 3e5, Pc = 864e5, Fc = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions"
-], No = (e, ...t) => _(g(`${e}\0`), ...t.map(y));
-function Po(e) {
-	let t = new w(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
+], Ic = (e, ...t) => y(v(`${e}\0`), ...t.map(re));
+function Lc(e) {
+	let t = new T(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
-	let a = new w(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
+	let a = new T(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
 		s(),
 		s(),
 		s()
@@ -4372,8 +5077,8 @@ function Po(e) {
 		a.integer(8)
 	];
 	a.end();
-	let m = f < p && p < Oo && (p - f) * 1e3 <= jo;
-	if (o !== 1 || !m || i.length > Do || e.length > Eo) throw Error("e2ee: malformed connector certificate");
+	let m = f < p && p < jc && (p - f) * 1e3 <= Pc;
+	if (o !== 1 || !m || i.length > Ac || e.length > kc) throw Error("e2ee: malformed connector certificate");
 	return {
 		domain: c,
 		type: l,
@@ -4386,20 +5091,20 @@ function Po(e) {
 		signature: r
 	};
 }
-async function Fo(e, t) {
+async function Rc(e, t) {
 	try {
-		let n = S(e), r = new w(n), [i, a, o] = [
-			Po(r.bytes16()),
+		let n = C(e), r = new T(n), [i, a, o] = [
+			Lc(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), x(n) !== e || i.type !== t.kind || !Mo.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), S(n) !== e || i.type !== t.kind || !Fc.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
-		let s = No("sotto connector 1 leaf", g(t.room), g(t.participant), t.signatureKey, a), c = await crypto.subtle.importKey("raw", i.key, "Ed25519", !1, ["verify"]);
-		return await crypto.subtle.verify("Ed25519", c, o, s) ? {
+		let s = Ic("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
+		return await va(i.key, s, o) ? {
 			subject: t,
 			encryptionKey: a,
 			certificate: i
@@ -4408,30 +5113,30 @@ async function Fo(e, t) {
 		return null;
 	}
 }
-async function Io({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
+async function zc({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
 	try {
-		let o = await pa(r, a, n);
-		return o !== null && o.names.includes(i) && await ua(o, _(g("sotto kms 1 connector\0"), e), t);
+		let o = await _s(r, a, n);
+		return o !== null && o.names.includes(i) && await ms(o, y(v("sotto kms 1 connector\0"), e), t);
 	} catch {
 		return !1;
 	}
 }
-async function Lo({ certificate: e }, t, n, r) {
+async function Bc({ certificate: e }, t, n, r) {
 	let i = e.chain.length > 0;
-	return e.domain === t.domain ? await Io(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Ao) || !r && n > e.until + Ao ? "invalid" : n > e.until + jo ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
+	return e.domain === t.domain ? await zc(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Nc) || !r && n > e.until + Nc ? "invalid" : n > e.until + Pc ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
 }
-async function Ro({ subject: e, encryptionKey: t }, n, r, a) {
-	if (r.length > ko) throw new i("too_large");
-	let o = No(`sotto connector 1 ${a ? "" : "unsigned "}secret`, g(e.room), g(e.participant), g(n), t), s = _(o, r), c = a ? _(await a(s), r) : _(r);
+async function Vc({ subject: e, encryptionKey: t }, n, r, i) {
+	if (r.length > Mc) throw new l("too_large");
+	let a = Ic(`sotto connector 1 ${i ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), o = y(a, r), s = i ? y(await i(o), r) : y(r);
 	try {
-		let { enc: e, context: n } = await ga(go, ma, t, o);
-		return _(e, await n.seal(c));
+		let { enc: e, context: n } = await bs(yc, vs, t, a);
+		return y(e, await n.seal(s));
 	} finally {
-		for (let e of [s, c]) e.fill(0);
+		for (let e of [o, s]) e.fill(0);
 	}
 }
 // src/lib/e2ee/certifications.ts
-var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", qo = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), Jo = class {
+var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Xc = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), Zc = class {
 	provider;
 	room;
 	changed;
@@ -4444,40 +5149,40 @@ var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = 
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - Wo, !1);
+		this.fetchTrust(performance.now() - qc, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !Ko(e) ? e : {
+		return !e.connector || !Yc(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(qo(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(Xc(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(qo(e));
+		let t = this.checks.get(Xc(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
 	isUnverified(e) {
-		let t = this.checks.get(qo(e));
+		let t = this.checks.get(Xc(e));
 		return t?.result.state === "uncertified" && t.proof !== null;
 	}
 	retain(e) {
-		let t = new Set(e.filter(Ko).map(qo));
+		let t = new Set(e.filter(Yc).map(Xc));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
 		this.closed = !0, clearTimeout(this.retryTimer);
 	}
 	startCheck(e, t) {
-		let n = bt(e);
-		if (!n.connector || !Ko(n)) return null;
-		let r = this.checks.get(qo(n));
-		if (r && (r.result.state === "invalid" || b(r.credential, e.credential))) return r.done;
+		let n = At(e);
+		if (!n.connector || !Yc(n)) return null;
+		let r = this.checks.get(Xc(n));
+		if (r && (r.result.state === "invalid" || x(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
 			seenAt: performance.now(),
@@ -4486,9 +5191,9 @@ var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = 
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(qo(n), i);
-		let { kind: a } = n.connector, { certificate: o } = mt(e.credential);
-		return typeof o != "string" || o === "" || !Mo.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = Fo(o, {
+		this.checks.set(Xc(n), i);
+		let { kind: a } = n.connector, { certificate: o } = wt(e.credential);
+		return typeof o != "string" || o === "" || !Fc.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = Rc(o, {
 			kind: a,
 			room: this.room,
 			participant: n.participant,
@@ -4501,9 +5206,9 @@ var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = 
 			e.result = { state: "invalid" };
 			return;
 		}
-		let a = x(t.certificate.key), o = async (e) => {
+		let a = S(t.certificate.key), o = async (e) => {
 			if (!e) return null;
-			let i = await Lo(t, e, e.clockAtZero + n, r);
+			let i = await Bc(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
 			let { basis: o, fingerprint: s } = e.service;
 			return i === "certified" ? {
@@ -4514,9 +5219,9 @@ var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = 
 				fingerprint: s
 			} : { state: i };
 		}, s = async (e) => o(await this.fetchTrust(e, t.certificate.chain.length === 0)), c = await o(this.trustByServiceKey.get(a));
-		if (c?.state !== "certified" && (c = await s(n - Vo)), c?.state !== "certified" && (c = await s(c ? n : n - Uo) ?? c), !c && e.result !== i) return;
+		if (c?.state !== "certified" && (c = await s(n - Wc)), c?.state !== "certified" && (c = await s(c ? n : n - Kc) ?? c), !c && e.result !== i) return;
 		e.result = c ?? { state: "uncertified" };
-		let l = !c && performance.now() - n < Wo ? Go : Wo;
+		let l = !c && performance.now() - n < qc ? Jc : qc;
 		e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), l));
 	}
 	async retry() {
@@ -4528,22 +5233,22 @@ var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = 
 	fetchTrust(e, t) {
 		if (this.request && this.request.at >= e && (this.request.withChain || !t)) return this.request.trust;
 		let n = performance.now(), r = new Promise((e) => {
-			let i = !1, o = setTimeout(() => {
+			let i = !1, a = setTimeout(() => {
 				i = !0, e(null);
-			}, zo);
+			}, Hc);
 			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((r) => {
 				let a = r ? {
 					...r,
 					clockAtZero: Date.now() + r.clockOffsetMs - performance.now()
 				} : null;
-				e(a), !a || !i || this.closed || performance.now() - n > Bo || (this.request = {
+				e(a), !a || !i || this.closed || performance.now() - n > Uc || (this.request = {
 					at: n,
 					withChain: t,
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				T("KMS roots unavailable", a(t).code), this.request?.trust === r && performance.now() - n < Ho && (this.request = null), e(null);
-			}).finally(() => clearTimeout(o));
+				E("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < Gc && (this.request = null), e(null);
+			}).finally(() => clearTimeout(a));
 		});
 		return this.request = {
 			at: n,
@@ -4551,11 +5256,11 @@ var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = 
 			trust: r
 		}, r;
 	}
-}, Yo = 6e4, Xo = 2e4, Zo = (e) => e.connector?.certification?.state, Qo = (e) => ({
+}, Qc = 6e4, $c = 2e4, el = (e) => e.connector?.certification?.state, tl = (e) => ({
 	topic: "uncertified",
-	id: Vt(e) ?? "",
+	id: Zt(e) ?? "",
 	name: e.name
-}), $o = class {
+}), nl = class {
 	certifications;
 	self;
 	hooks;
@@ -4565,21 +5270,21 @@ var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = 
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new Jo(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new Zc(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = Zo(this.certifications.describe(e));
+		let { participant: n, name: r } = e, i = el(this.certifications.describe(e));
 		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
-		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(Qo(e))) return this.stopWaiting(n), !0;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(tl(e))) return this.stopWaiting(n), !0;
 		if (this.certifications.isUnverified(e)) {
 			let e = this.unverifiedSince.get(n) ?? performance.now();
-			if (this.unverifiedSince.set(n, e), performance.now() - e < Xo) return !1;
+			if (this.unverifiedSince.set(n, e), performance.now() - e < $c) return !1;
 		}
-		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), Yo)), this.hooks.sendConsent.askToAdd(Qo(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), Qc)), this.hooks.sendConsent.askToAdd(tl(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
 		return this.waiting.has(e) || this.unverifiedSince.has(e);
@@ -4588,20 +5293,20 @@ var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = 
 		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => Zo(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => el(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => Zo(e) === "uncertified").map(Qo).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => el(e) === "uncertified").map(tl).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
-		return this.hooks.withEpoch(async ({ members: r, mls: a }) => {
-			let o = [...r.values()].find((t) => t.participant === e && t.connector?.admittedBy === this.self), s = o && this.certifications.findProof(o);
-			if (!s) throw new i("connector_uncertified");
-			return Ro(s, t, n, (e) => a.sign(e));
+		return this.hooks.withEpoch(async ({ members: r, mls: i }) => {
+			let a = [...r.values()].find((t) => t.participant === e && t.connector?.admittedBy === this.self), o = a && this.certifications.findProof(a);
+			if (!o) throw new l("connector_uncertified");
+			return Vc(o, t, n, (e) => i.sign(e));
 		});
 	}
 	close() {
@@ -4611,7 +5316,7 @@ var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = 
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, es = 3, ts = 10, ns = 3, rs = 30, is = class {
+}, rl = 3, il = 10, al = 3, ol = 30, sl = class {
 	history = [];
 	undecryptable = [];
 	observe(e, t) {
@@ -4620,11 +5325,11 @@ var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = 
 			owner: t
 		})));
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
-			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && as(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i(rs, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
-			return a && !this.undecryptable.some((t) => as(t, e.owner)) && this.undecryptable.push(e.owner), [
-				["tampered", e.report.forged > 0 && r("forged") >= es],
-				["replayed", e.report.replayed > 0 && r("replayed") >= ts],
-				["swapped", i(ns, (t) => ss(t) && t.report.origin?.participant === e.report.origin?.participant)],
+			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && cl(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i(ol, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
+			return a && !this.undecryptable.some((t) => cl(t, e.owner)) && this.undecryptable.push(e.owner), [
+				["tampered", e.report.forged > 0 && r("forged") >= rl],
+				["replayed", e.report.replayed > 0 && r("replayed") >= il],
+				["swapped", i(al, (t) => ul(t) && t.report.origin?.participant === e.report.origin?.participant)],
 				["undecryptable", a]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
@@ -4633,31 +5338,31 @@ var zo = 5e3, Bo = 6e4, Vo = 6e4, Ho = 1e3, Uo = 15e3, Wo = 3e4, Go = 3e3, Ko = 
 		});
 	}
 	listDroppedSlots() {
-		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(os).map((e) => e.report.mid));
+		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(ll).map((e) => e.report.mid));
 		return e.filter((e) => t.length > 0 && t.every((t) => t.includes(e)));
 	}
 	takeRecovered() {
 		let e = this.undecryptable;
-		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => as(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
+		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => cl(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
 	}
-}, as = (e, t) => e.participant === t.participant && e.source === t.source, os = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
-function ss({ report: { origin: e }, owner: t }) {
-	return e !== null && !as(e, t);
+}, cl = (e, t) => e.participant === t.participant && e.source === t.source, ll = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
+function ul({ report: { origin: e }, owner: t }) {
+	return e !== null && !cl(e, t);
 }
 // src/lib/account/device.ts
-var { subtle: cs } = crypto;
-async function ls() {
+var { subtle: dl } = crypto;
+async function fl() {
 	try {
-		return await us(await cs.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await pl(await dl.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return us(await cs.generateKey({
+		return pl(await dl.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function us({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await cs.exportKey("jwk", t);
+async function pl({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await dl.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -4672,78 +5377,76 @@ async function us({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function ds({ key: e }, t) {
-	return new Uint8Array(await cs.sign(e.algorithm.name === "ECDSA" ? {
+async function ml({ key: e }, t) {
+	return new Uint8Array(await dl.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function fs(e, t) {
-	return ds(e, _(g("sotto kms 1 client"), v(0, 1), t));
+function hl(e, t) {
+	return ml(e, y(v("sotto kms 1 client"), b(0, 1), t));
 }
-async function ps(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function gl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: ms(),
+		jti: _l(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = x(await te(g(r)))), i && (o.nonce = i);
+	r && (o.ath = S(await ae(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => x(g(JSON.stringify(e)))).join(".");
-	return `${s}.${x(await ds(e, g(s)))}`;
+	}, o].map((e) => S(v(JSON.stringify(e)))).join(".");
+	return `${s}.${S(await ml(e, v(s)))}`;
 }
-function ms() {
-	return x(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+function _l() {
+	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function hs(e) {
+async function vl(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await cs.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => cs.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await dl.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => dl.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return us({
-		privateKey: await cs.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return pl({
+		privateKey: await dl.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: gs } = crypto, _s = ({ room: e, participant: t, signatureKey: n }) => _(g("sotto e2ee 1 leaf"), v(0, 1), y(g(e)), y(g(t)), y(n));
-async function vs(e, t, n) {
+var { subtle: yl } = crypto, bl = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), re(v(e)), re(v(t)), re(n));
+async function xl(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: x(await ds(e, _s(n)))
+		signature: S(await ml(e, bl(n)))
 	};
 }
-async function ys(e, t, n) {
+async function Sl(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await bs(r, n), s = xs(i);
-		if (!o || o.jkt !== x(await te(g(JSON.stringify(s))))) return null;
-		let c = s.kty === "EC" ? {
+		let { attestation: r, key: i, signature: a } = e, o = await Cl(r, n), s = wl(i);
+		if (!o || o.jkt !== S(await ae(v(JSON.stringify(s))))) return null;
+		if (s.kty !== "EC") return await va(C(s.x), bl(t), C(a)) ? o : null;
+		let c = {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await gs.importKey("jwk", s, c, !1, ["verify"]);
-		return await gs.verify(c, l, S(a), _s(t)) ? o : null;
+		}, l = await yl.importKey("jwk", s, c, !1, ["verify"]);
+		return await yl.verify(c, l, C(a), bl(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function bs(e, t) {
+async function Cl(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
-	for (let e of t) {
-		let t = await gs.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await gs.verify("Ed25519", t, S(i), g(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(S(r)));
-	}
+	for (let e of t) if (await va(e, v(`${n}.${r}`), C(i))) return JSON.parse(new TextDecoder().decode(C(r)));
 	return null;
 }
-function xs(e) {
+function wl(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -4756,7 +5459,7 @@ function xs(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var Ss = 6e4, Cs = 2e3, ws = 6e4, Ts = 864e5, Es = class {
+var Tl = 6e4, El = 2e3, Dl = 6e4, Ol = 864e5, kl = class {
 	service = null;
 	provider;
 	room;
@@ -4767,7 +5470,7 @@ var Ss = 6e4, Cs = 2e3, ws = 6e4, Ts = 864e5, Es = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Cs;
+	retryMs = El;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -4778,16 +5481,16 @@ var Ss = 6e4, Cs = 2e3, ws = 6e4, Ts = 864e5, Es = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: vt(e.credential).participant
+			participant: Ot(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = mt(r).identity;
+			let t = wt(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && b(a.leaf.signatureKey, i) && b(a.credential, r) || (a = {
+			a && x(a.leaf.signatureKey, i) && x(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -4813,7 +5516,7 @@ var Ss = 6e4, Cs = 2e3, ws = 6e4, Ts = 864e5, Es = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Ts);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Ol);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -4822,10 +5525,10 @@ var Ss = 6e4, Cs = 2e3, ws = 6e4, Ts = 864e5, Es = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Cs;
+				this.retryMs = El;
 			} catch (e) {
-				let { code: t } = a(e);
-				T("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+				let { code: t } = u(e);
+				E("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
 			}
 			this.running = !1, this.changed();
 		}
@@ -4833,18 +5536,18 @@ var Ss = 6e4, Cs = 2e3, ws = 6e4, Ts = 864e5, Es = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, ws);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Dl);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - Ss), i = await ys(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await ys(t, e, r.keys));
+		let r = await this.issuerSince(n - Tl), i = await Sl(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await Sl(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: gt(i.name),
+			name: Et(i.name),
 			email: i.email,
 			organization: i.org,
 			...i.sub && { account: `${i.sub}@${i.org}` }
@@ -4860,7 +5563,7 @@ var Ss = 6e4, Cs = 2e3, ws = 6e4, Ts = 864e5, Es = class {
 		}
 		return this.issuer;
 	}
-}, Ds = class {
+}, Al = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -4869,8 +5572,8 @@ var Ss = 6e4, Cs = 2e3, ws = 6e4, Ts = 864e5, Es = class {
 			number: e,
 			members: r
 		}), {
-			added: Os(r, n),
-			removed: Os(n, r)
+			added: jl(r, n),
+			removed: jl(n, r)
 		};
 	}
 	invite(e) {
@@ -4890,9 +5593,9 @@ var Ss = 6e4, Cs = 2e3, ws = 6e4, Ts = 864e5, Es = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, Os = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function ks(e, t, n = !1) {
-	let r = t.connector && !Rt(t) && {
+}, jl = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function Ml(e, t, n = !1) {
+	let r = t.connector && !Jt(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
 	};
@@ -4905,23 +5608,23 @@ function ks(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var As = 32, js = g("sottovl2"), Ms = 32, Ns = 16, Ps = 12, Fs = 16384, Is = (e) => /^vl_[\w-]{43}$/.test(e), Ls = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function Rs(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ps));
-	return _(r, new Uint8Array(await crypto.subtle.encrypt({
+var Nl = 32, Pl = v("sottovl2"), Fl = 32, Il = 16, Ll = 12, Rl = 16384, zl = (e) => /^vl_[\w-]{43}$/.test(e), Bl = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function Vl(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ll));
+	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function zs(e, t, n) {
+async function Hl(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, Ps),
+		iv: n.slice(0, Ll),
 		additionalData: t
-	}, e, n.slice(Ps)));
+	}, e, n.slice(Ll)));
 }
-var Bs = class e {
+var Ul = class e {
 	token;
 	id;
 	room;
@@ -4930,30 +5633,30 @@ var Bs = class e {
 		this.room = e, this.token = t, this.id = n, this.wrappingKey = r;
 	}
 	static async parse(t, n) {
-		let r = S(n);
-		return r.length === 48 ? e.import("", r) : (await Vs.parse(t, n)).access;
+		let r = C(n);
+		return r.length === 48 ? e.import("", r) : (await Wl.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${x(n.slice(0, Ms))}`, i = `vl_${x(new Uint8Array(await crypto.subtle.digest("SHA-256", g(r))))}`;
-		return new e(t, r, i, await Ls(n.slice(Ms)));
+		let r = `vl1.${S(n.slice(0, Fl))}`, i = `vl_${S(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
+		return new e(t, r, i, await Bl(n.slice(Fl)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = Fs, i = _(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
-			r -= g(t).length;
-			let n = g(r < 0 ? "" : t);
+		let r = Rl, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+			r -= v(t).length;
+			let n = v(r < 0 ? "" : t);
 			return [
-				v(e, 2),
-				v(n.length, 2),
+				b(e, 2),
+				b(n.length, 2),
 				n
 			];
 		}));
 		t.fill(0);
-		let a = await Rs(this.wrappingKey, this.bindEpoch(e), i);
-		return i.fill(0), x(_(v(e, 4), a));
+		let a = await Vl(this.wrappingKey, this.bindEpoch(e), i);
+		return i.fill(0), S(y(b(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = Hs(e), n = await zs(this.wrappingKey, this.bindEpoch(t), S(e).slice(4)), r = new w(n), i = r.take(Ns), a = /* @__PURE__ */ new Map();
-		for (; r.left > 0;) a.set(r.integer(2), gt(new TextDecoder().decode(r.bytes16())));
+		let t = Gl(e), n = await Hl(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new T(n), i = r.take(Il), a = /* @__PURE__ */ new Map();
+		for (; r.left > 0;) a.set(r.integer(2), Et(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
 			baseKey: i,
@@ -4961,9 +5664,9 @@ var Bs = class e {
 		};
 	}
 	bindEpoch(e) {
-		return _(v(e, 4), g(this.id), g(this.room));
+		return y(b(e, 4), v(this.id), v(this.room));
 	}
-}, Vs = class e {
+}, Wl = class e {
 	text;
 	access;
 	keyV2;
@@ -4974,44 +5677,44 @@ var Bs = class e {
 		return this.access.id;
 	}
 	static generate(t, n = 2) {
-		let r = crypto.getRandomValues(new Uint8Array(As));
-		return n === 2 && r.set(js), e.parse(t, x(r));
+		let r = crypto.getRandomValues(new Uint8Array(Nl));
+		return n === 2 && r.set(Pl), e.parse(t, S(r));
 	}
 	static async parse(t, n) {
-		let r = S(n);
-		if (r.length !== As || x(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		let r = C(n);
+		if (r.length !== Nl || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
-			salt: g(t),
-			info: g(e)
-		}, i, 8 * n)), o = js.every((e, t) => r[t] === e), s = _(await a("sotto viewer link 1 token", Ms), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Ns));
-		return new e(n, await Bs.import(o ? "" : t, s), o ? x(s) : "");
+			salt: v(t),
+			info: v(e)
+		}, i, 8 * n)), o = Pl.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", Fl), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Il));
+		return new e(n, await Ul.import(o ? "" : t, s), o ? S(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, x(await zs(await Ls(n), /* @__PURE__ */ new Uint8Array(), S(r))));
+		return e.parse(t, S(await Hl(await Bl(n), /* @__PURE__ */ new Uint8Array(), C(r))));
 	}
 	async seal(e) {
-		return x(await Rs(await Ls(e), /* @__PURE__ */ new Uint8Array(), S(this.text)));
+		return S(await Vl(await Bl(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, Hs = (e) => new w(S(e)).integer(4), Us = ({ participant: e, connector: t }) => t?.kind === "viewers" || Is(e), Ws = (e) => yt(e, "viewers") || ["recorder", "viewers"].includes(bt(e).connector?.kind ?? "");
-async function Gs(e, t, n, r, i) {
+}, Gl = (e) => new T(C(e)).integer(4), Kl = ({ participant: e, connector: t }) => t?.kind === "viewers" || zl(e), ql = (e) => kt(e, "viewers") || ["recorder", "viewers"].includes(At(e).connector?.kind ?? "");
+async function Jl(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
-		member: bt(e)
+		member: At(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(Ws)) return { active: !1 };
+	if (!o.every(ql)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
 		keptLeaf: s.index
 	};
-	let c = await e.newApplicant(async () => g(JSON.stringify({
+	let c = await e.newApplicant(async () => v(JSON.stringify({
 		participant: i,
 		name: "Viewers",
 		connector: "viewers",
@@ -5021,22 +5724,22 @@ async function Gs(e, t, n, r, i) {
 		active: !0,
 		added: {
 			keyPackage: c.keyPackage,
-			member: bt(await e.inspect(c.keyPackage))
+			member: At(await e.inspect(c.keyPackage))
 		}
 	};
 }
-function Ks(e) {
-	let t = e.filter(Us);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => Is(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function Yl(e) {
+	let t = e.filter(Kl);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => zl(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/lib/e2ee/membership.ts
-var qs = 4096, P = class extends Error {
+var Xl = 4096, Zl = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Js = class {
+}, Ql = class {
 	mls;
 	room;
 	self;
@@ -5055,19 +5758,19 @@ var qs = 4096, P = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => _t(this.self, await this.hooks.prove(e)))), x(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Dt(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
-		let n = e.create ? await this.applicant?.createGroup(ft({
+		let n = e.create ? await this.applicant?.createGroup(St({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new P("handshake", "the task does not fit the group");
-		let r = Xs(n), i = await Gs(this.mls, n, e, this.self.participant, t);
+		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new Zl("handshake", "the task does not fit the group");
+		let r = eu(n), i = await Jl(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => Us(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => S(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => Kl(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -5079,41 +5782,41 @@ var qs = 4096, P = class extends Error {
 		}).finally(() => e.create && n.erase());
 		this.pending?.next.erase(), this.pending = d;
 		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
-		for (let e of f) this.signatureKeys.set(vt(e.credential).participant, e.signatureKey);
+		for (let e of f) this.signatureKeys.set(Ot(e.credential).participant, e.signatureKey);
 		return {
 			...d,
-			invited: f.map(bt),
+			invited: f.map(At),
 			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
 		};
 	}
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && x(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new P("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(S(t)));
+		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (!this.entered) throw new Zl("handshake", "a commit arrived outside the group");
+		return this.enter(e, await this.entered.mls.process(C(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new P("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(S(t)));
+		if (this.checkOrder(e), !this.applicant) throw new Zl("handshake", "a Welcome arrived without a KeyPackage");
+		return this.enter(e, await this.applicant.join(C(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant?.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new P("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new Zl("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(S(t)), i = bt(r);
-			return Us(i) || n && !Ws(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			let r = await this.mls.inspect(C(t)), i = At(r);
+			return Kl(i) || n && !ql(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let { participant: n } = vt(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !Is(n) && !b(r, t);
+		let { participant: n } = Ot(e), r = this.signatureKeys.get(n);
+		return r !== void 0 && !zl(n) && !x(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -5123,46 +5826,46 @@ var qs = 4096, P = class extends Error {
 		}
 	}
 	checkAndEnter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = pt(t.groupId);
-		if (Pt(r, this.hooks.pin())) throw new P("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new P("handshake", "the group is of another room, policy or epoch");
+		let { room: n, pin: r, epochOffset: i } = Ct(t.groupId);
+		if (Wt(r, this.hooks.pin())) throw new Zl("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new Zl("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new P("impostor", "a participant has another signature key", vt(a.credential).name);
+		if (a) throw new Zl("impostor", "a participant has another signature key", Ot(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: Xs(t)
+			members: eu(t)
 		};
-		if (Ys(this.entered, o, r), !Ks([...o.members.values()])) throw new P("connector", "the leaf of a viewer link is invalid");
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new P("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(vt(e.credential).participant, e.signatureKey);
+		if ($l(this.entered, o, r), !Yl([...o.members.values()])) throw new Zl("connector", "the leaf of a viewer link is invalid");
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new Zl("connector", "a connector names this client, which did not add it");
+		for (let e of t.leaves) this.signatureKeys.set(Ot(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function Ys(e, { mls: t, members: n }, r) {
+function $l(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new P("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new Zl("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new P("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new Zl("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function Xs({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, bt(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new P("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= qs)) throw new P("handshake", "the group is too large");
+function eu({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, At(e)]));
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new Zl("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= Xl)) throw new Zl("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var Zs = "sotto.v1", Qs = {
+var tu = "sotto.v1", nu = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, $s = {
+}, ru = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -5172,7 +5875,7 @@ var Zs = "sotto.v1", Qs = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, ec = 4096, tc = class {
+}, iu = 4096, au = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -5199,7 +5902,7 @@ var Zs = "sotto.v1", Qs = {
 		return n && {
 			...e,
 			text: n.text,
-			name: gt(String(n.name ?? ""))
+			name: Et(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -5234,7 +5937,7 @@ var Zs = "sotto.v1", Qs = {
 		return await this.hooks.keysSettled(), this.keys.open(e, t);
 	}
 	async requireFallback() {
-		if (await this.hooks.sendEpoch() !== null) throw new i("forbidden", "the meeting is encrypted, and the request has plaintext");
+		if (await this.hooks.sendEpoch() !== null) throw new l("forbidden", "the meeting is encrypted, and the request has plaintext");
 	}
 	acceptsPlaintext(e) {
 		return this.hooks.plaintextAllowed(e);
@@ -5242,8 +5945,8 @@ var Zs = "sotto.v1", Qs = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (g(t).length > Qs.chatBytes) throw new i("too_large");
-		if (ht(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
+		if (v(t).length > nu.chatBytes) throw new l("too_large");
+		if (Tt(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -5262,12 +5965,12 @@ var Zs = "sotto.v1", Qs = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > ec && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > iu && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: ht(o.slice(0, Qs.chatBytes))
+			text: Tt(o.slice(0, nu.chatBytes))
 		});
 	}
-}, nc = 15e3, rc = 2e3, ic = .25, ac = ({ connector: e }) => e?.kind !== "viewers", oc = class {
+}, ou = 15e3, su = 2e3, cu = .25, lu = ({ connector: e }) => e?.kind !== "viewers", uu = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -5302,28 +6005,28 @@ var Zs = "sotto.v1", Qs = {
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!ac(e)) return "here";
+		if (!lu(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= nc ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= ou ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > nc ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > ou ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= nc;
+		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= ou;
 	}
 	chargeGrace(e) {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), !(t <= 0)) {
 			this.chargedAt = e;
-			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, nc) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, rc) * (this.isBusy ? ic : 1));
+			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, ou) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, su) * (this.isBusy ? cu : 1));
 		}
 	}
-}, sc = class {
+}, du = class {
 	messages;
 	send;
 	state;
@@ -5352,7 +6055,7 @@ var Zs = "sotto.v1", Qs = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => T("message dropped", String(e)));
+		}).catch((e) => E("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -5363,7 +6066,7 @@ var Zs = "sotto.v1", Qs = {
 			});
 			case "chat.edit": {
 				let t = r.find((t) => t.id === e.line);
-				if (!t) throw new i("not_found");
+				if (!t) throw new l("not_found");
 				return this.messages.sealChat(e.text, {
 					from: t.from,
 					name: t.name,
@@ -5389,7 +6092,7 @@ var Zs = "sotto.v1", Qs = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, cc = 5e3, lc = 1e3, uc = class {
+}, fu = 5e3, pu = 1e3, mu = class {
 	frames;
 	consent;
 	changed;
@@ -5414,7 +6117,7 @@ var Zs = "sotto.v1", Qs = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), lc))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), pu))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -5423,7 +6126,7 @@ var Zs = "sotto.v1", Qs = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, cc);
+		}, fu);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -5442,7 +6145,7 @@ var Zs = "sotto.v1", Qs = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, dc = 75e3, fc = /* @__PURE__ */ new Uint8Array(), pc = (e) => e.exportSecret("sotto viewer link 1", fc, 16), mc = (e) => [...e?.members.values() ?? []].find(Us)?.participant, hc = class {
+}, hu = 75e3, gu = /* @__PURE__ */ new Uint8Array(), _u = (e) => e.exportSecret("sotto viewer link 1", gu, 16), vu = (e) => [...e?.members.values() ?? []].find(Kl)?.participant, yu = class {
 	room;
 	version;
 	hooks;
@@ -5462,39 +6165,39 @@ var Zs = "sotto.v1", Qs = {
 	obtainPath() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = mc(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = vu(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && mc(this.hooks.currentEpoch()) !== e;
-		if (await this.hooks.waitFor(t), !t()) throw new i("viewer_link_stays");
+		let t = () => this.hooks.currentEpoch() !== null && vu(this.hooks.currentEpoch()) !== e;
+		if (await this.hooks.waitFor(t), !t()) throw new l("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && Is(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && zl(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
-		let { secret: n } = this, r = t.leaves.map((e) => [e.index, bt(e)]);
+		let { secret: n } = this, r = t.leaves.map((e) => [e.index, At(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !Us(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !Kl(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.access.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", fc, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", gu, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await pc(t))
+			linkSecret: await n.seal(await _u(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = mc(e);
+		let r = vu(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + dc), r === void 0 || this.revoked.has(r)) return;
-			let i = await Vs.open(this.room, await pc(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + hu), r === void 0 || this.revoked.has(r)) return;
+			let i = await Wl.open(this.room, await _u(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -5506,46 +6209,46 @@ var Zs = "sotto.v1", Qs = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await Vs.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + dc, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await Wl.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + hu, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + dc)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), dc);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + hu)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), hu);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && mc(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), mc(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(Ws) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
-		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new i("viewer_link_pending");
+		let { hooks: e } = this, t = () => this.heldId !== "" && vu(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), vu(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(ql) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
+		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new l("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await Vs.generate(this.room, this.version);
-		mc(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + dc, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
-			if (a(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
+		let e = await Wl.generate(this.room, this.version);
+		vu(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + hu, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+			if (u(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
 	checkGroup() {
 		let { pin: e, mode: t } = this.hooks.status(), n = this.hooks.currentEpoch();
-		if (e === "zero-trust") throw new i("viewer_link_zero_trust");
-		if (t === "fallback") throw new i("viewer_link_unencrypted");
-		if (!n) throw new i("viewer_link_pending");
-		if (!n.mls.leaves.every(Ws)) throw new i("viewer_link_outdated");
+		if (e === "zero-trust") throw new l("viewer_link_zero_trust");
+		if (t === "fallback") throw new l("viewer_link_unencrypted");
+		if (!n) throw new l("viewer_link_pending");
+		if (!n.mls.leaves.every(ql)) throw new l("viewer_link_outdated");
 	}
-}, gc = 6e4, _c = 15e3, vc = 5e3, yc = 1e3, bc = [
+}, bu = 6e4, xu = 15e3, Su = 5e3, Cu = 1e3, wu = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], xc = /* @__PURE__ */ new Uint8Array(), Sc = (e) => e.exportSecret("sotto chat history 1", xc, 16), Cc = class {
+], Tu = /* @__PURE__ */ new Uint8Array(), Eu = (e) => e.exportSecret("sotto chat history 1", Tu, 16), Du = class {
 	frames;
 	text;
 	consent;
@@ -5559,13 +6262,13 @@ var Zs = "sotto.v1", Qs = {
 	transitions;
 	identities;
 	alarmReporter;
-	chatKeys = new Pi();
-	rosterWatch = new oc();
-	keyHolders = new Ds();
+	chatKeys = new Ro();
+	rosterWatch = new uu();
+	keyHolders = new Al();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
-	frameWatch = new is();
+	frameWatch = new sl();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -5575,11 +6278,11 @@ var Zs = "sotto.v1", Qs = {
 	closed = !1;
 	constructor(e, t, n, r) {
 		let { room: i, participant: a, roster: o } = n;
-		this.store = t, this.hooks = r, this.alarmReporter = new En(r.request), this.consent = new tt(a, "recorder"), this.streaming = new tt(a, "streaming"), this.telephones = new rt(a), this.frames = e.createFrames({
+		this.store = t, this.hooks = r, this.alarmReporter = new Ln(r.request), this.consent = new dt(a, "recorder"), this.streaming = new dt(a, "streaming"), this.telephones = new pt(a), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			unencryptable: r.unencryptable,
 			failed: r.failed
-		}), this.transitions = new uc(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Es(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new $o(i, a, {
+		}), this.transitions = new mu(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new kl(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new nl(i, a, {
 			identity: r.identity,
 			sendConsent: r.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -5589,7 +6292,7 @@ var Zs = "sotto.v1", Qs = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new Js(e.mls, i, {
+		}), this.membership = new Ql(e.mls, i, {
 			participant: a,
 			name: o.find((e) => e.id === a)?.name ?? ""
 		}, {
@@ -5604,25 +6307,25 @@ var Zs = "sotto.v1", Qs = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new hc(n, {
+		}), this.viewerLinks = new yu(n, {
 			request: r.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let s = new tc(this.chatKeys, {
+		let s = new au(this.chatKeys, {
 			sendEpoch: (e) => this.chatEpoch(e === "whiteboard" && t.get().encryption.policy !== "off"),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new sc(s, r.request, () => t.get());
+		this.text = new du(s, r.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), yc), this.noteRoster(), this.enqueue(() => this.follow(e));
+		this.rosterTimer = setInterval(() => this.checkRoster(), Cu), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && bn(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && jn(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -5652,18 +6355,18 @@ var Zs = "sotto.v1", Qs = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), vc);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Su);
 				return;
 		}
 	}
 	exportKey(e) {
 		return this.withEpoch(async (t) => {
 			let { encryption: n, consent: r } = this.store.get();
-			if (n.paused || this.isCatchingUp) throw new i("e2ee_no_key");
-			if (r.pending.some(({ topic: e }) => e === "uncertified")) throw new i("e2ee_consent");
+			if (n.paused || this.isCatchingUp) throw new l("e2ee_no_key");
+			if (r.pending.some(({ topic: e }) => e === "uncertified")) throw new l("e2ee_consent");
 			return {
 				epoch: t.number,
-				key: await t.mls.exportSecret("sotto application 1", g(e), 32)
+				key: await t.mls.exportSecret("sotto application 1", v(e), 32)
 			};
 		});
 	}
@@ -5671,7 +6374,7 @@ var Zs = "sotto.v1", Qs = {
 		await this.waitFor(() => this.membership.current !== null);
 		let t = this.queue.then(() => {
 			let t = this.membership.current;
-			if (!t) throw new i("e2ee_no_key");
+			if (!t) throw new l("e2ee_no_key");
 			return e(t);
 		});
 		return this.queue = t.catch(() => void 0), t;
@@ -5691,7 +6394,7 @@ var Zs = "sotto.v1", Qs = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
-			T("e2ee failed", String(e)), this.alarm(e instanceof P ? {
+			E("e2ee failed", String(e)), this.alarm(e instanceof Zl ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -5703,16 +6406,16 @@ var Zs = "sotto.v1", Qs = {
 		});
 	}
 	send(e) {
-		e.catch((e) => T("e2ee request refused", a(e).code));
+		e.catch((e) => E("e2ee request refused", u(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(It(e)), e.epoch < (this.state?.epoch ?? 0)) throw new P("rollback", `the state names epoch ${e.epoch}`);
-		(Pt(It(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
+		if (await this.raisePin(Kt(e)), e.epoch < (this.state?.epoch ?? 0)) throw new Zl("rollback", `the state names epoch ${e.epoch}`);
+		(Wt(Kt(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: wc(e)
+			fallback: Ou(e)
 		} : {
 			...e,
 			policy: "required",
@@ -5726,7 +6429,7 @@ var Zs = "sotto.v1", Qs = {
 		this.checkRoster(), await t;
 	}
 	async raisePin(e) {
-		Pt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+		Wt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
@@ -5740,18 +6443,18 @@ var Zs = "sotto.v1", Qs = {
 		this.hooks.request("e2ee.key", {
 			keyPackage: e,
 			...t && { link: t }
-		}).catch((e) => this.closed || this.hooks.failed(`e2ee.key: ${a(e).code}`));
+		}).catch((e) => this.closed || this.hooks.failed(`e2ee.key: ${u(e).code}`));
 	}
 	async commit(e) {
 		let { commit: t, welcome: n, next: r, refused: i, invited: a } = await this.membership.commit(e, this.viewerLinks.heldId);
 		this.logChanges(this.keyHolders.invite(a), []);
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
-			commit: x(t),
-			welcome: n ? x(n) : "",
-			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Sc(r)) : ""
+			commit: S(t),
+			welcome: n ? S(n) : "",
+			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Eu(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = gc - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = bu - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -5769,7 +6472,7 @@ var Zs = "sotto.v1", Qs = {
 	}
 	async advance(e, t, n, r) {
 		let i = this.membership.current !== null, a = await t().catch((t) => {
-			throw t instanceof P && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof Zl && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: o, members: s } = a;
 		this.identities.noteLeaves(o.leaves);
 		let c = this.connectors.certifications.verify(o.leaves, this.lastEpoch === 0);
@@ -5779,32 +6482,32 @@ var Zs = "sotto.v1", Qs = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", xc, 16)), n && await this.chatKeys.unwrap(await Sc(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Tu, 16)), n && await this.chatKeys.unwrap(await Eu(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.hooks.entered?.(a, (e) => this.alarm(e)), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", xc, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Tu, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
-		}), T("e2ee epoch", e), await this.transitions.entered(e);
+		}), E("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => ks("removed", e)), ...e.map((e) => ks("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => Ml("removed", e)), ...e.map((e) => Ml("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch(e) {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
 		let { holds: t, allowsPlaintext: n } = this.hooks.sendConsent;
-		if (t || this.inFallback && !n) throw new i("e2ee_consent");
+		if (t || this.inFallback && !n) throw new l("e2ee_consent");
 		if (this.inFallback && !e) return null;
 		this.checkRoster();
 		let r = this.membership.current;
-		if (!r || this.isCatchingUp || this.store.get().encryption.paused) throw new i("e2ee_no_key");
+		if (!r || this.isCatchingUp || this.store.get().encryption.paused) throw new l("e2ee_no_key");
 		return r.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + _c;
+		let t = performance.now() + xu;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -5867,7 +6570,7 @@ var Zs = "sotto.v1", Qs = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.lastEpoch,
 			...t !== "fallback" && { causes: [] },
-			code: e ? xt(e.mls.authenticator) : "",
+			code: e ? jt(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -5875,7 +6578,7 @@ var Zs = "sotto.v1", Qs = {
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		T("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
+		E("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -5884,49 +6587,49 @@ var Zs = "sotto.v1", Qs = {
 		});
 	}
 };
-function wc({ fallback: e }) {
+function Ou({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: bc.find((t) => t === e?.kind) ?? "policy",
+		kind: wu.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/lib/e2ee/sframe/worker.ts?worker&inline
-var Tc = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", Ec = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Tc], { type: "text/javascript;charset=utf-8" });
-function Dc(e) {
+var ku = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`attachStreams`:G.onrtctransform({transformer:e});break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", Au = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", ku], { type: "text/javascript;charset=utf-8" });
+function ju(e) {
 	let t;
 	try {
-		if (t = Ec && (self.URL || self.webkitURL).createObjectURL(Ec), !t) throw "";
+		if (t = Au && (self.URL || self.webkitURL).createObjectURL(Au), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Tc), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(ku), { name: e?.name });
 	}
 }
 // src/lib/e2ee/transform.ts
-var Oc = 1e4, kc = { encodedInsertableStreams: !0 };
-function Ac(e) {
-	return new Mc(e);
+var Mu = 1e4, Nu = { encodedInsertableStreams: !0 };
+function Pu(e) {
+	return new Iu(e);
 }
-async function jc() {
-	if (typeof RTCRtpScriptTransform != "function") return !1;
+async function Fu() {
+	if (typeof RTCRtpScriptTransform != "function" && !("createEncodedStreams" in (globalThis.RTCRtpSender?.prototype ?? {}))) return !1;
 	let e;
 	try {
-		e = new Dc();
+		e = new ju();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), Oc), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), Mu), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var Mc = class {
+var Iu = class {
 	hooks;
-	worker = new Dc();
+	worker = new ju();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -5940,14 +6643,14 @@ var Mc = class {
 			type: "setSource",
 			sender: r,
 			source: n
-		}) : (e.transform = this.createTransform({
+		}) : (this.attachTransform(e, {
 			mid: t,
 			sender: this.senders.length,
 			source: n
 		}), this.senders.push(e));
 	}
 	attachReceiver(e, t) {
-		this.receivers.has(e) || (e.transform = this.createTransform({ mid: t }), this.receivers.add(e));
+		this.receivers.has(e) || (this.attachTransform(e, { mid: t }), this.receivers.add(e));
 	}
 	setAnswer(e) {
 		return this.sendCommand({
@@ -5983,8 +6686,18 @@ var Mc = class {
 		this.closed = !0, this.worker.terminate();
 		for (let e of this.pending.splice(0)) e();
 	}
-	createTransform(e) {
-		return new RTCRtpScriptTransform(this.worker, e);
+	attachTransform(e, t) {
+		if (typeof RTCRtpScriptTransform == "function") {
+			e.transform = new RTCRtpScriptTransform(this.worker, t);
+			return;
+		}
+		let { readable: n, writable: r } = e.createEncodedStreams();
+		this.sendCommand({
+			type: "attachStreams",
+			options: t,
+			readable: n,
+			writable: r
+		}, [n, r]);
 	}
 	sendCommand(e, t = []) {
 		return this.closed ? Promise.resolve() : new Promise((n) => {
@@ -5992,18 +6705,18 @@ var Mc = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && Nc(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && Lu(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function Nc(e) {
+async function Lu(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
 // node_modules/ts-mls/dist/src/codec/tlsDecoder.js
-function F(e, t) {
+function L(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -6012,7 +6725,7 @@ function F(e, t) {
 		}
 	};
 }
-function I(e, t) {
+function R(e, t) {
 	return (n, r) => {
 		let i = e.reduce((e, t) => {
 			if (!e) return;
@@ -6032,7 +6745,7 @@ function I(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function L(e, t) {
+function Ru(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -6041,13 +6754,13 @@ function L(e, t) {
 		}
 	};
 }
-function R(e, t) {
-	return Fc(e, t, (e, t) => t);
+function zu(e, t) {
+	return Vu(e, t, (e, t) => t);
 }
-function Pc(e, t) {
+function Bu(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function Fc(e, t, n) {
+function Vu(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -6059,10 +6772,10 @@ function Fc(e, t, n) {
 		}
 	};
 }
-function Ic(e) {
+function Hu(e) {
 	return () => [e, 0];
 }
-function Lc() {
+function Uu() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -6087,35 +6800,35 @@ function V(e, t) {
 		return [i, a];
 	};
 }
-function Rc(e) {
+function Wu(e) {
 	return (t) => V(e, (e) => e)(t);
 }
-var zc = [0, () => {}], Bc = (e) => [1, (t, n) => {
+var Gu = [0, () => {}], Ku = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], Vc = (e, t) => {
+}], qu = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, Hc = (e) => [2, (t, n) => {
+}, Ju = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], Uc = (e, t) => {
+}], Yu = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, Wc = (e) => [4, (t, n) => {
+}, Xu = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], Gc = (e, t) => {
+}], Zu = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, Kc = (e) => [8, (t, n) => {
+}, Qu = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], qc = (e, t) => {
+}], $u = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -6123,12 +6836,12 @@ var zc = [0, () => {}], Bc = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = Jc(e.length);
+	let [t, n] = ed(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function Jc(e) {
+function ed(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -6140,35 +6853,35 @@ function Jc(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new mi("Length too large to encode (max is 2^30 - 1)");
+	throw new ho("Length too large to encode (max is 2^30 - 1)");
 }
-function Yc(e, t = 0) {
-	if (t >= e.length) throw new mi("Offset beyond buffer");
+function td(e, t = 0) {
+	if (t >= e.length) throw new ho("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new mi("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new ho("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new mi("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new ho("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new mi("8-byte length not supported in this implementation");
+	throw new ho("8-byte length not supported in this implementation");
 }
 var U = (e, t) => {
-	if (t >= e.length) throw new mi("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = Yc(e, t), i = r + n;
-	if (t + i > e.length) throw new mi("Data length exceeds buffer");
+	if (t >= e.length) throw new ho("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = td(e, t), i = r + n;
+	if (t + i > e.length) throw new ho("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function W(e) {
@@ -6180,7 +6893,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = Jc(n);
+		let [i, a] = ed(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -6200,42 +6913,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function Xc(e) {
-	return V([W(V([B(H, oi), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+function nd(e) {
+	return V([W(V([B(H, oo), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function Zc(e) {
-	return F(G(I([F(U, ai), e], (e, t) => [e, t])), (e) => {
+function rd(e) {
+	return L(G(R([L(U, ao), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Qc(e, t) {
+function id(e, t) {
 	return B(W(V([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function $c(e, t) {
-	return F(G(I([e, t], (e, t) => [e, t])), (e) => {
+function ad(e, t) {
+	return L(G(R([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function el(e) {
-	return B(W(V([Kc, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function od(e) {
+	return B(W(V([Qu, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function tl(e) {
-	return F(G(I([qc, e], (e, t) => [e, t])), (e) => new Map(e));
+function sd(e) {
+	return L(G(R([$u, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function nl(e, t, n) {
-	return n.digest(rl(e, t));
+function cd(e, t, n) {
+	return n.digest(ld(e, t));
 }
-function rl(e, t) {
+function ld(e, t) {
 	let n = new TextEncoder().encode(e);
-	return z(Rc([H, H]))([n, t]);
+	return z(Wu([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function il(e) {
+function ud(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -6248,9 +6961,9 @@ function il(e) {
 		}];
 	};
 }
-function al(e) {
+function dd(e) {
 	return (t, n) => {
-		if (Vc(t, n)?.[0] == 1) {
+		if (qu(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -6258,29 +6971,29 @@ function al(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function ol(e) {
-	return (t) => Object.values(e).includes(t) ? sl(e)[t] : void 0;
+function fd(e) {
+	return (t) => Object.values(e).includes(t) ? pd(e)[t] : void 0;
 }
-function sl(e) {
+function pd(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function cl(e) {
+function md(e) {
 	return (t) => {
-		let n = ol(e)(t);
+		let n = fd(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function ll(e) {
+function hd(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var ul = {
+var gd = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -6300,219 +7013,219 @@ var ul = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, dl = B(Hc, ll(ul)), fl = L(Uc, cl(ul)), pl = {
+}, _d = B(Ju, hd(gd)), vd = Ru(Yu, md(gd)), yd = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, ml = B(Hc, (e) => pl[e]), hl = L(Uc, ol(pl));
+}, bd = B(Ju, (e) => yd[e]), xd = Ru(Yu, fd(yd));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function gl(e, t) {
+function Sd(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var _l = (e) => typeof e == "number" ? Hc(e) : ml(e), vl = Pc(hl, Uc), yl = V([_l, H], (e) => [e.extensionType, e.extensionData]), bl = I([vl, U], (e, t) => ({
+var Cd = (e) => typeof e == "number" ? Ju(e) : bd(e), wd = Bu(xd, Yu), Td = V([Cd, H], (e) => [e.extensionType, e.extensionData]), Ed = R([wd, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function xl(e, t) {
-	return e.filter((e) => !Sl(e.extensionType)).every((e) => t.extensions.includes(Cl(e.extensionType)));
+function Dd(e, t) {
+	return e.filter((e) => !Od(e.extensionType)).every((e) => t.extensions.includes(kd(e.extensionType)));
 }
-function Sl(e) {
+function Od(e) {
 	return typeof e != "number";
 }
-function Cl(e) {
-	return typeof e == "number" ? e : pl[e];
+function kd(e) {
+	return typeof e == "number" ? e : yd[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function wl(e, t, n, r) {
-	return r.sign(e, z(Rc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function Ad(e, t, n, r) {
+	return r.sign(e, z(Wu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function Tl(e, t, n, r, i) {
-	return i.verify(e, z(Rc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function jd(e, t, n, r, i) {
+	return i.verify(e, z(Wu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var El = { mls10: 1 }, Dl = B(Hc, (e) => El[e]), Ol = L(Uc, ol(El)), kl = {
+var Md = { mls10: 1 }, Nd = B(Ju, (e) => Md[e]), Pd = Ru(Yu, fd(Md)), Fd = {
 	basic: 1,
 	x509: 2
-}, Al = B(Hc, ll(kl)), jl = L(Uc, cl(kl)), Ml = V([
-	W(Dl),
-	W(dl),
-	W(Hc),
-	W(Hc),
-	W(Al)
+}, Id = B(Ju, hd(Fd)), Ld = Ru(Yu, md(Fd)), Rd = V([
+	W(Nd),
+	W(_d),
+	W(Ju),
+	W(Ju),
+	W(Id)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), Nl = I([
-	G(Ol),
-	G(fl),
-	G(Uc),
-	G(Uc),
-	G(jl)
+]), zd = R([
+	G(Pd),
+	G(vd),
+	G(Yu),
+	G(Yu),
+	G(Ld)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), Pl = V([Al, H], (e) => [e.credentialType, e.identity]), Fl = V([Al, W(H)], (e) => [e.credentialType, e.certificates]), Il = V([Al, H], (e) => [e.credentialType, e.data]), Ll = (e) => {
+})), Bd = V([Id, H], (e) => [e.credentialType, e.identity]), Vd = V([Id, W(H)], (e) => [e.credentialType, e.certificates]), Hd = V([Id, H], (e) => [e.credentialType, e.data]), Ud = (e) => {
 	switch (e.credentialType) {
-		case "basic": return Pl(e);
-		case "x509": return Fl(e);
-		default: return Il(e);
+		case "basic": return Bd(e);
+		case "x509": return Vd(e);
+		default: return Hd(e);
 	}
-}, Rl = F(U, (e) => ({
+}, Wd = L(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), zl = F(G(U), (e) => ({
+})), Gd = L(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), Bl = R(jl, (e) => {
+})), Kd = zu(Ld, (e) => {
 	switch (e) {
-		case "basic": return Rl;
-		case "x509": return zl;
+		case "basic": return Wd;
+		case "x509": return Gd;
 	}
-}), Vl = {
+}), qd = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, Hl = B(Bc, (e) => Vl[e]), Ul = L(Vc, ol(Vl)), Wl = V([Kc, Kc], (e) => [e.notBefore, e.notAfter]), Gl = I([qc, qc], (e, t) => ({
+}, Jd = B(Ku, (e) => qd[e]), Yd = Ru(qu, fd(qd)), Xd = V([Qu, Qu], (e) => [e.notBefore, e.notAfter]), Zd = R([$u, $u], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), Kl = {
+})), Qd = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, ql = V([
+}, $d = V([
 	H,
 	H,
-	Ll,
-	Ml
+	Ud,
+	Rd
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), Jl = I([
+]), ef = R([
 	U,
 	U,
-	Bl,
-	Nl
+	Kd,
+	zd
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), Yl = V([
-	Hl,
-	Wl,
-	W(yl)
+})), tf = V([
+	Jd,
+	Xd,
+	W(Td)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Xl = V([Hl, W(yl)], (e) => [e.leafNodeSource, e.extensions]), Zl = V([
-	Hl,
+]), nf = V([Jd, W(Td)], (e) => [e.leafNodeSource, e.extensions]), rf = V([
+	Jd,
 	H,
-	W(yl)
+	W(Td)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), Ql = (e) => {
+]), af = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Yl(e);
-		case "update": return Xl(e);
-		case "commit": return Zl(e);
+		case "key_package": return tf(e);
+		case "update": return nf(e);
+		case "commit": return rf(e);
 	}
-}, $l = I([Gl, G(bl)], (e, t) => ({
+}, of = R([Zd, G(Ed)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), eu = F(G(bl), (e) => ({
+})), sf = L(G(Ed), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), tu = I([U, G(bl)], (e, t) => ({
+})), cf = R([U, G(Ed)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), nu = R(Ul, (e) => {
+})), lf = zu(Yd, (e) => {
 	switch (e) {
-		case "key_package": return $l;
-		case "update": return eu;
-		case "commit": return tu;
+		case "key_package": return of;
+		case "update": return sf;
+		case "commit": return cf;
 	}
-}), ru = V([
-	Xl,
+}), uf = V([
+	nf,
 	H,
-	Wc
+	Xu
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), iu = V([
-	Zl,
+]), df = V([
+	rf,
 	H,
-	Wc
+	Xu
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), au = (e) => {
+]), ff = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Yl(e);
-		case "update": return ru(e);
-		case "commit": return iu(e);
+		case "key_package": return tf(e);
+		case "update": return uf(e);
+		case "commit": return df(e);
 	}
-}, ou = I([
-	eu,
+}, pf = R([
+	sf,
 	U,
-	Gc
+	Zu
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), su = I([
-	tu,
+})), mf = R([
+	cf,
 	U,
-	Gc
+	Zu
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-R(Ul, (e) => {
+zu(Yd, (e) => {
 	switch (e) {
-		case "key_package": return $l;
-		case "update": return ou;
-		case "commit": return su;
+		case "key_package": return of;
+		case "update": return pf;
+		case "commit": return mf;
 	}
 });
-var cu = V([ql, au], (e) => [e, e]), lu = V([
-	ql,
-	Ql,
+var hf = V([$d, ff], (e) => [e, e]), gf = V([
+	$d,
+	af,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), uu = I([
-	Jl,
-	nu,
+]), _f = R([
+	ef,
+	lf,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), du = L(uu, (e) => e.leafNodeSource === "key_package" ? e : void 0), fu = L(uu, (e) => e.leafNodeSource === "commit" ? e : void 0), pu = L(uu, (e) => e.leafNodeSource === "update" ? e : void 0);
-function mu(e, t, n) {
+})), vf = Ru(_f, (e) => e.leafNodeSource === "key_package" ? e : void 0), yf = Ru(_f, (e) => e.leafNodeSource === "commit" ? e : void 0), bf = Ru(_f, (e) => e.leafNodeSource === "update" ? e : void 0);
+function xf(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -6532,66 +7245,66 @@ function mu(e, t, n) {
 		};
 	}
 }
-async function hu(e, t, n) {
+async function Sf(e, t, n) {
 	return {
 		...e,
-		signature: await wl(t, "LeafNodeTBS", z(cu)(e), n)
+		signature: await Ad(t, "LeafNodeTBS", z(hf)(e), n)
 	};
 }
-async function gu(e, t, n) {
+async function Cf(e, t, n) {
 	return {
 		...e,
-		signature: await wl(t, "LeafNodeTBS", z(cu)(e), n)
+		signature: await Ad(t, "LeafNodeTBS", z(hf)(e), n)
 	};
 }
-function _u(e, t, n, r) {
-	return Tl(e.signaturePublicKey, "LeafNodeTBS", z(cu)(mu(e, t, n)), e.signature, r);
+function wf(e, t, n, r) {
+	return jd(e.signaturePublicKey, "LeafNodeTBS", z(hf)(xf(e, t, n)), e.signature, r);
 }
-function vu(e, t) {
-	return Tl(e.signaturePublicKey, "LeafNodeTBS", z(cu)(e), e.signature, t);
+function Tf(e, t) {
+	return jd(e.signaturePublicKey, "LeafNodeTBS", z(hf)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var yu = V([
-	Dl,
-	dl,
+var Ef = V([
+	Nd,
+	_d,
 	H,
-	lu,
-	W(yl)
+	gf,
+	W(Td)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), bu = I([
-	Ol,
-	fl,
+]), Df = R([
+	Pd,
+	vd,
 	U,
-	du,
-	G(bl)
+	vf,
+	G(Ed)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), xu = V([yu, H], (e) => [e, e.signature]), Su = I([bu, U], (e, t) => ({
+})), Of = V([Ef, H], (e) => [e, e.signature]), kf = R([Df, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function Cu(e, t, n) {
+async function Af(e, t, n) {
 	return {
 		...e,
-		signature: await wl(t, "KeyPackageTBS", z(yu)(e), n)
+		signature: await Ad(t, "KeyPackageTBS", z(Ef)(e), n)
 	};
 }
-async function wu(e, t) {
-	return Tl(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(yu)(e), e.signature, t);
+async function jf(e, t) {
+	return jd(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(Ef)(e), e.signature, t);
 }
-function Tu(e, t) {
-	return nl("MLS 1.0 KeyPackage Reference", z(xu)(e), t);
+function Mf(e, t) {
+	return cd("MLS 1.0 KeyPackage Reference", z(Of)(e), t);
 }
-async function Eu(e, t, n, r, i, a, o) {
+async function Nf(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -6606,20 +7319,20 @@ async function Eu(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await Cu({
+		publicPackage: await Af({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await gu(u, i.signKey, a.signature),
+			leafNode: await Cf(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function Du(e, t, n, r, i) {
-	return i.expand(e, z(Rc([
-		Hc,
+function Pf(e, t, n, r, i) {
+	return i.expand(e, z(Wu([
+		Ju,
 		H,
 		H
 	]))([
@@ -6629,72 +7342,72 @@ function Du(e, t, n, r, i) {
 	]), r);
 }
 async function K(e, t, n) {
-	return Du(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return Pf(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var Ou = {
+var Ff = {
 	external: 1,
 	resumption: 2
-}, ku = B(Bc, (e) => Ou[e]), Au = L(Vc, ol(Ou)), ju = {
+}, If = B(Ku, (e) => Ff[e]), Lf = Ru(qu, fd(Ff)), Rf = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, Mu = B(Bc, (e) => ju[e]), Nu = L(Vc, ol(ju)), Pu = V([ku, H], (e) => [e.psktype, e.pskId]), Fu = V([
-	ku,
-	Mu,
+}, zf = B(Ku, (e) => Rf[e]), Bf = Ru(qu, fd(Rf)), Vf = V([If, H], (e) => [e.psktype, e.pskId]), Hf = V([
+	If,
+	zf,
 	H,
-	Kc
+	Qu
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), Iu = I([
-	Nu,
+]), Uf = R([
+	Bf,
 	U,
-	qc
+	$u
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), Lu = (e) => {
+})), Wf = (e) => {
 	switch (e.psktype) {
-		case "external": return Pu(e);
-		case "resumption": return Fu(e);
+		case "external": return Vf(e);
+		case "resumption": return Hf(e);
 	}
-}, Ru = R(Au, (e) => {
+}, Gf = zu(Lf, (e) => {
 	switch (e) {
-		case "external": return F(U, (t) => ({
+		case "external": return L(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return F(Iu, (t) => ({
+		case "resumption": return L(Uf, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), zu = V([Lu, H], (e) => [e, e.pskNonce]), Bu = I([Ru, U], (e, t) => ({
+}), Kf = V([Wf, H], (e) => [e, e.pskNonce]), qf = R([Gf, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), Vu = V([
-	zu,
-	Hc,
-	Hc
+})), Jf = V([
+	Kf,
+	Ju,
+	Ju
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function Hu(e, t, n, r, i, a) {
+async function Yf(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await Du(await a.kdf.extract(o, n), "derived psk", z(Vu)({
+	return a.kdf.extract(await Pf(await a.kdf.extract(o, n), "derived psk", z(Jf)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var Uu = {
+var Xf = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -6702,111 +7415,111 @@ var Uu = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, Wu = B(Hc, (e) => Uu[e]), Gu = L(Uc, ol(Uu)), Ku = B(xu, (e) => e.keyPackage), qu = F(Su, (e) => ({ keyPackage: e })), Ju = B(lu, (e) => e.leafNode), Yu = F(pu, (e) => ({ leafNode: e })), Xu = B(Wc, (e) => e.removed), Zu = F(Gc, (e) => ({ removed: e })), Qu = B(zu, (e) => e.preSharedKeyId), $u = F(Bu, (e) => ({ preSharedKeyId: e })), ed = V([
+}, Zf = B(Ju, (e) => Xf[e]), Qf = Ru(Yu, fd(Xf)), $f = B(Of, (e) => e.keyPackage), ep = L(kf, (e) => ({ keyPackage: e })), tp = B(gf, (e) => e.leafNode), np = L(bf, (e) => ({ leafNode: e })), rp = B(Xu, (e) => e.removed), ip = L(Zu, (e) => ({ removed: e })), ap = B(Kf, (e) => e.preSharedKeyId), op = L(qf, (e) => ({ preSharedKeyId: e })), sp = V([
 	H,
-	Dl,
-	dl,
-	W(yl)
+	Nd,
+	_d,
+	W(Td)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), td = I([
+]), cp = R([
 	U,
-	Ol,
-	fl,
-	G(bl)
+	Pd,
+	vd,
+	G(Ed)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), nd = B(H, (e) => e.kemOutput), rd = F(U, (e) => ({ kemOutput: e })), id = B(W(yl), (e) => e.extensions), ad = F(G(bl), (e) => ({ extensions: e })), od = V([Wu, Ku], (e) => [e.proposalType, e.add]), sd = V([Wu, Ju], (e) => [e.proposalType, e.update]), cd = V([Wu, Xu], (e) => [e.proposalType, e.remove]), ld = V([Wu, Qu], (e) => [e.proposalType, e.psk]), ud = V([Wu, ed], (e) => [e.proposalType, e.reinit]), dd = V([Wu, nd], (e) => [e.proposalType, e.externalInit]), fd = V([Wu, id], (e) => [e.proposalType, e.groupContextExtensions]), pd = V([Hc, H], (e) => [e.proposalType, e.proposalData]), md = (e) => {
+})), lp = B(H, (e) => e.kemOutput), up = L(U, (e) => ({ kemOutput: e })), dp = B(W(Td), (e) => e.extensions), fp = L(G(Ed), (e) => ({ extensions: e })), pp = V([Zf, $f], (e) => [e.proposalType, e.add]), mp = V([Zf, tp], (e) => [e.proposalType, e.update]), hp = V([Zf, rp], (e) => [e.proposalType, e.remove]), gp = V([Zf, ap], (e) => [e.proposalType, e.psk]), _p = V([Zf, sp], (e) => [e.proposalType, e.reinit]), vp = V([Zf, lp], (e) => [e.proposalType, e.externalInit]), yp = V([Zf, dp], (e) => [e.proposalType, e.groupContextExtensions]), bp = V([Ju, H], (e) => [e.proposalType, e.proposalData]), xp = (e) => {
 	switch (e.proposalType) {
-		case "add": return od(e);
-		case "update": return sd(e);
-		case "remove": return cd(e);
-		case "psk": return ld(e);
-		case "reinit": return ud(e);
-		case "external_init": return dd(e);
-		case "group_context_extensions": return fd(e);
-		default: return pd(e);
+		case "add": return pp(e);
+		case "update": return mp(e);
+		case "remove": return hp(e);
+		case "psk": return gp(e);
+		case "reinit": return _p(e);
+		case "external_init": return vp(e);
+		case "group_context_extensions": return yp(e);
+		default: return bp(e);
 	}
-}, hd = F(qu, (e) => ({
+}, Sp = L(ep, (e) => ({
 	proposalType: "add",
 	add: e
-})), gd = F(Yu, (e) => ({
+})), Cp = L(np, (e) => ({
 	proposalType: "update",
 	update: e
-})), _d = F(Zu, (e) => ({
+})), wp = L(ip, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), vd = F($u, (e) => ({
+})), Tp = L(op, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), yd = F(td, (e) => ({
+})), Ep = L(cp, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), bd = F(rd, (e) => ({
+})), Dp = L(up, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), xd = F(ad, (e) => ({
+})), Op = L(fp, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function Sd(e) {
-	return F(U, (t) => ({
+function kp(e) {
+	return L(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var Cd = Pc(R(Gu, (e) => {
+var Ap = Bu(zu(Qf, (e) => {
 	switch (e) {
-		case "add": return hd;
-		case "update": return gd;
-		case "remove": return _d;
-		case "psk": return vd;
-		case "reinit": return yd;
-		case "external_init": return bd;
-		case "group_context_extensions": return xd;
+		case "add": return Sp;
+		case "update": return Cp;
+		case "remove": return wp;
+		case "psk": return Tp;
+		case "reinit": return Ep;
+		case "external_init": return Dp;
+		case "group_context_extensions": return Op;
 	}
-}), R(Uc, (e) => Sd(e))), wd = {
+}), zu(Yu, (e) => kp(e))), jp = {
 	proposal: 1,
 	reference: 2
-}, Td = B(Bc, (e) => wd[e]), Ed = L(Vc, ol(wd)), Dd = V([Td, md], (e) => [e.proposalOrRefType, e.proposal]), Od = V([Td, H], (e) => [e.proposalOrRefType, e.reference]), kd = (e) => {
+}, Mp = B(Ku, (e) => jp[e]), Np = Ru(qu, fd(jp)), Pp = V([Mp, xp], (e) => [e.proposalOrRefType, e.proposal]), Fp = V([Mp, H], (e) => [e.proposalOrRefType, e.reference]), Ip = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return Dd(e);
-		case "reference": return Od(e);
+		case "proposal": return Pp(e);
+		case "reference": return Fp(e);
 	}
-}, Ad = R(Ed, (e) => {
+}, Lp = zu(Np, (e) => {
 	switch (e) {
-		case "proposal": return F(Cd, (t) => ({
+		case "proposal": return L(Ap, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
-		case "reference": return F(U, (t) => ({
+		case "reference": return L(U, (t) => ({
 			proposalOrRefType: e,
 			reference: t
 		}));
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function jd(e, t, n, r, i) {
-	return i.seal(e, r, z(Rc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function Rp(e, t, n, r, i) {
+	return i.seal(e, r, z(Wu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function Md(e, t, n, r, i, a) {
-	return a.open(e, r, i, z(Rc([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function zp(e, t, n, r, i, a) {
+	return a.open(e, r, i, z(Wu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var Nd = V([
-	Dl,
-	dl,
+var Bp = V([
+	Nd,
+	_d,
 	H,
-	Kc,
+	Qu,
 	H,
 	H,
-	W(yl)
+	W(Td)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -6815,14 +7528,14 @@ var Nd = V([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), Pd = I([
-	Ol,
-	fl,
+]), Vp = R([
+	Pd,
+	vd,
 	U,
-	qc,
+	$u,
 	U,
 	U,
-	G(bl)
+	G(Ed)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -6832,29 +7545,29 @@ var Nd = V([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function Fd(e, t, n, r) {
+async function Hp(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return Du(await n.extract(t, i), "epoch", z(Nd)(e), n.size, n);
+	return Pf(await n.extract(t, i), "epoch", z(Bp)(e), n.size, n);
 }
-async function Id(e, t, n, r) {
-	return Du(await r.extract(t, n), "joiner", z(Nd)(e), r.size, r);
+async function Up(e, t, n, r) {
+	return Pf(await r.extract(t, n), "joiner", z(Bp)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var Ld = {
+var Wp = {
 	leaf: 1,
 	parent: 2
-}, Rd = B(Bc, (e) => Ld[e]), zd = L(Vc, ol(Ld)), Bd = V([
+}, Gp = B(Ku, (e) => Wp[e]), Kp = Ru(qu, fd(Wp)), qp = V([
 	H,
 	H,
-	W(Wc)
+	W(Xu)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), Vd = I([
+]), Jp = R([
 	U,
 	U,
-	G(Gc)
+	G(Zu)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -6867,119 +7580,119 @@ function q(e) {
 function J(e) {
 	return e;
 }
-function Hd(e) {
+function Yp(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function Ud(e) {
+function Xp(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function Wd(e) {
+function Zp(e) {
 	return e % 2 == 0;
 }
 function Y(e) {
 	return q(e * 2);
 }
-function Gd(e) {
+function Qp(e) {
 	return J(e / 2);
 }
 function X(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function Kd(e) {
+function $p(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function qd(e) {
-	return q((1 << Hd(e)) - 1);
+function em(e) {
+	return q((1 << Yp(e)) - 1);
 }
-function Jd(e) {
-	return qd(Kd(e));
+function tm(e) {
+	return em($p(e));
 }
-function Yd(e) {
-	let t = Ud(e);
-	if (t === 0) throw new A("leaf node has no children");
+function nm(e) {
+	let t = Xp(e);
+	if (t === 0) throw new N("leaf node has no children");
 	return q(e ^ 1 << t - 1);
 }
-function Xd(e) {
-	let t = Ud(e);
-	if (t === 0) throw new A("leaf node has no children");
+function rm(e) {
+	let t = Xp(e);
+	if (t === 0) throw new N("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
-function Zd(e, t) {
-	if (e === Jd(t)) throw new A("root node has no parent");
-	let n = Ud(e), r = e >> n + 1 & 1;
+function im(e, t) {
+	if (e === tm(t)) throw new N("root node has no parent");
+	let n = Xp(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
-function Qd(e, t) {
-	let n = Zd(e, t);
-	return e < n ? Xd(n) : Yd(n);
+function am(e, t) {
+	let n = im(e, t);
+	return e < n ? rm(n) : nm(n);
 }
-function $d(e, t) {
-	let n = Jd(t);
+function om(e, t) {
+	let n = tm(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = Zd(e, t), r.push(e);
+	for (; e !== n;) e = im(e, t), r.push(e);
 	return r;
 }
-function ef(e, t) {
-	if (e === Jd(t)) return [];
-	let n = $d(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Qd(e, t));
+function sm(e, t) {
+	if (e === tm(t)) return [];
+	let n = om(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => am(e, t));
 }
-function tf(e, t, n) {
-	return $d(e, X(n)).includes(t);
+function cm(e, t, n) {
+	return om(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var nf = (e) => {
+var lm = (e) => {
 	switch (e.nodeType) {
-		case "parent": return V([Rd, Bd], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return V([Rd, lu], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return V([Gp, qp], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return V([Gp, gf], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, rf = R(zd, (e) => {
+}, um = zu(Kp, (e) => {
 	switch (e) {
-		case "parent": return F(Vd, (t) => ({
+		case "parent": return L(Jp, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return F(uu, (t) => ({
+		case "leaf": return L(_f, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function af(e) {
+function dm(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function of(e) {
-	if (e[e.length - 1] === void 0) throw new A("The last node in the ratchet tree must be non-blank.");
-	let t = sf(e.length), n = e.slice();
+function fm(e) {
+	if (e[e.length - 1] === void 0) throw new N("The last node in the ratchet tree must be non-blank.");
+	let t = pm(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function sf(e) {
+function pm(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function cf(e) {
+function mm(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var lf = B(W(il(nf)), cf), uf = F(G(al(rf)), of);
-function df(e) {
-	let t = e.findIndex((e, t) => e === void 0 && Wd(q(t)));
+var hm = B(W(ud(lm)), mm), gm = L(G(dd(um)), fm);
+function _m(e) {
+	let t = e.findIndex((e, t) => e === void 0 && Zp(q(t)));
 	if (!(t < 0)) return q(t);
 }
-function ff(e, t) {
+function vm(e, t) {
 	let n = q(e.length + 1);
 	return [[
 		...e,
@@ -6991,10 +7704,10 @@ function ff(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function pf(e, t) {
-	let n = df(e);
-	if (n === void 0) return ff(e, t);
-	let r = Gd(n), i = $d(n, X(e.length)), a = e.slice();
+function ym(e, t) {
+	let n = _m(e);
+	if (n === void 0) return vm(e, t);
+	let r = Qp(n), i = om(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -7013,53 +7726,53 @@ function pf(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function mf(e, t, n) {
-	let r = Y(n), i = $d(r, X(e.length)), a = e.slice();
+function bm(e, t, n) {
+	let r = Y(n), i = om(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function hf(e, t) {
-	let n = Y(t), r = $d(n, X(e.length)), i = e.slice();
+function xm(e, t) {
+	let n = Y(t), r = om(n, X(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, gf(i);
+	return i[n] = void 0, Sm(i);
 }
-function gf(e) {
-	return of(cf(e));
+function Sm(e) {
+	return fm(mm(e));
 }
-function _f(e, t) {
+function Cm(e, t) {
 	let n = e[t];
 	if (n === void 0) {
-		if (Wd(t)) return [];
-		let n = Yd(t), r = Xd(t), i = _f(e, n), a = _f(e, r);
+		if (Zp(t)) return [];
+		let n = nm(t), r = rm(t), i = Cm(e, n), a = Cm(e, r);
 		return [...i, ...a];
 	}
-	return Wd(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+	return Zp(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
 }
-function vf(e, t) {
-	let n = Y(e), r = Gd(q(t.length)), i = ef(n, r);
-	return $d(n, r).filter((e, n) => _f(t, i[n]).length !== 0);
+function wm(e, t) {
+	let n = Y(e), r = Qp(q(t.length)), i = sm(n, r);
+	return om(n, r).filter((e, n) => Cm(t, i[n]).length !== 0);
 }
-function yf(e, t) {
-	let n = Y(e), r = X(t.length), i = ef(n, r);
-	return $d(n, r).reduce((e, n, r) => {
-		let a = _f(t, i[r]);
+function Tm(e, t) {
+	let n = Y(e), r = X(t.length), i = sm(n, r);
+	return om(n, r).reduce((e, n, r) => {
+		let a = Cm(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function bf(e, t) {
+function Em(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = q(t);
-		Wd(e) && r(Gd(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		Zp(e) && r(Qp(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -7067,54 +7780,54 @@ function bf(e, t) {
 			}
 		});
 	}
-	return gf(n);
+	return Sm(n);
 }
-function xf(e, t, n) {
-	let r = Jd(X(e.length)), i = Y(t);
+function Dm(e, t, n) {
+	let r = tm(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = Zd(i, X(e.length));
+		i = im(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new A("Expected parent node");
+			if (t.nodeType === "leaf") throw new N("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
 	}
 }
-function Sf(e, t) {
-	return xf(e, Gd(t), (e, t) => e)?.[0] ?? Jd(X(e.length));
+function Om(e, t) {
+	return Dm(e, Qp(t), (e, t) => e)?.[0] ?? tm(X(e.length));
 }
-function Cf(e, t) {
+function km(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (Wd(q(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new A("Found parent node in leaf node position");
-			return gl(z(lu)(e.leaf), z(lu)(t));
+		if (Zp(q(n)) && e !== void 0) {
+			if (e.nodeType === "parent") throw new N("Found parent node in leaf node position");
+			return Sd(z(gf)(e.leaf), z(gf)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : Gd(q(n));
+	return n === -1 ? void 0 : Qp(q(n));
 }
-function wf(e, t) {
+function Am(e, t) {
 	let n = e[Y(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new k("Unable to find leafnode for leafIndex");
+	if (n === void 0 || n.nodeType === "parent") throw new M("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var Tf = V([
-	Rd,
-	Wc,
-	il(lu)
+var jm = V([
+	Gp,
+	Xu,
+	ud(gf)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), Ef = I([Gc, al(uu)], (e, t) => ({
+]), Mm = R([Zu, dd(_f)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), Df = V([
-	Rd,
-	il(Bd),
+})), Nm = V([
+	Gp,
+	ud(qp),
 	H,
 	H
 ], (e) => [
@@ -7122,8 +7835,8 @@ var Tf = V([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), Of = I([
-	al(Vd),
+]), Pm = R([
+	dd(Jp),
 	U,
 	U
 ], (e, t, n) => ({
@@ -7132,40 +7845,40 @@ var Tf = V([
 	leftHash: t,
 	rightHash: n
 }));
-R(zd, (e) => {
+zu(Kp, (e) => {
 	switch (e) {
-		case "leaf": return Ef;
-		case "parent": return Of;
+		case "leaf": return Mm;
+		case "parent": return Pm;
 	}
 });
-async function kf(e, t) {
-	return Mf(e, qd(e.length), t);
+async function Fm(e, t) {
+	return Rm(e, em(e.length), t);
 }
-var Af = [];
-async function jf(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = Af[e];
+var Im = [];
+async function Lm(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = Im[e];
 	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
 	let o = await r.digest(z(t)(n));
-	return Af[e] = {
+	return Im[e] = {
 		inputs: i,
 		hash: o
 	}, o;
 }
-async function Mf(e, t, n) {
-	if (Wd(t)) {
+async function Rm(e, t, n) {
+	if (Zp(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new A("Somehow found parent node in leaf position");
-		return await jf(t, Tf, {
+		if (r?.nodeType === "parent") throw new N("Somehow found parent node in leaf position");
+		return await Lm(t, jm, {
 			nodeType: "leaf",
-			leafIndex: Gd(t),
+			leafIndex: Qp(t),
 			leafNode: r?.leaf
 		}, n);
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new A("Somehow found leaf node in parent position");
-		let i = await Mf(e, Yd(t), n), a = await Mf(e, Xd(t), n);
-		return await jf(t, Df, {
+		if (r?.nodeType === "leaf") throw new N("Somehow found leaf node in parent position");
+		let i = await Rm(e, nm(t), n), a = await Rm(e, rm(t), n);
+		return await Lm(t, Nm, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
@@ -7174,7 +7887,7 @@ async function Mf(e, t, n) {
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var Nf = V([
+var zm = V([
 	H,
 	H,
 	H
@@ -7183,26 +7896,26 @@ var Nf = V([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function Pf(e, t) {
+function Bm(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function Ff(e, t) {
+async function Vm(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || Pf(n, await If(e, t));
+	return n.length === 0 || Bm(n, await Hm(e, t));
 }
-function If(e, t) {
+function Hm(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = q(i);
-		if (!Wd(a) || r === void 0 || Lf(r) === void 0) return n;
-		let o = { ...await n }, s = Jd(X(e.length));
+		if (!Zp(a) || r === void 0 || Um(r) === void 0) return n;
+		let o = { ...await n }, s = tm(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await Rf(e, a, t);
-			if (i === void 0) throw new A("Reached root before completing parent hash coeverage");
-			let s = Lf(n);
-			if (s !== void 0 && gl(r, s)) {
+			let [r, i] = await Wm(e, a, t);
+			if (i === void 0) throw new N("Reached root before completing parent hash coeverage");
+			let s = Um(n);
+			if (s !== void 0 && Sd(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -7214,41 +7927,41 @@ function If(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function Lf(e) {
+function Um(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function Rf(e, t, n) {
-	let r = Jd(X(e.length));
+async function Wm(e, t, n) {
+	let r = tm(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = Sf(e, t), a = e[i];
+	let i = Om(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Xd(i) : Yd(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new A("Expected non-blank parent Node");
-	let s = await Mf(a.parent.unmergedLeaves.length === 0 ? e : bf(e, a.parent.unmergedLeaves), o, n), c = {
+	let o = t < i ? rm(i) : nm(i);
+	if (a === void 0 || a.nodeType === "leaf") throw new N("Expected non-blank parent Node");
+	let s = await Rm(a.parent.unmergedLeaves.length === 0 ? e : Em(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(z(Nf)(c)), i];
+	return [await n.digest(z(zm)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var zf = V([H, H], (e) => [e.kemOutput, e.ciphertext]), Bf = I([U, U], (e, t) => ({
+var Gm = V([H, H], (e) => [e.kemOutput, e.ciphertext]), Km = R([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), Vf = V([H, W(zf)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Hf = I([U, G(Bf)], (e, t) => ({
+})), qm = V([H, W(Gm)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Jm = R([U, G(Km)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), Uf = V([lu, W(Vf)], (e) => [e.leafNode, e.nodes]), Wf = I([fu, G(Hf)], (e, t) => ({
+})), Ym = V([gf, W(qm)], (e) => [e.leafNode, e.nodes]), Xm = R([yf, G(Jm)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function Gf(e, t, n, r, i, a = []) {
+async function Zm(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new A("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = yf(t, e), d = e.slice();
-	Yf(d, t);
-	let [f, p] = await Jf(u, s, t, d, i, new Set(a)), m = await qf(u, p, i), h = await Rf(m, Y(t), i.hash), g = await hu({
+	if (o === void 0 || o.nodeType === "parent") throw new N("Expected non-blank leaf node");
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Tm(t, e), d = e.slice();
+	th(d, t);
+	let [f, p] = await eh(u, s, t, d, i, new Set(a)), m = await $m(u, p, i), h = await Wm(m, Y(t), i.hash), g = await Sf({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -7263,26 +7976,26 @@ async function Gf(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await kf(m, i.hash), v = {
+	let _ = await Fm(m, i.hash), ee = {
 		...n,
 		treeHash: _,
 		epoch: n.epoch + 1n
-	}, y = f.slice(0, f.length - 1).reverse();
+	}, te = f.slice(0, f.length - 1).reverse();
 	return [
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(y.map(Kf(e, m, v, i)))
+			nodes: await Promise.all(te.map(Qm(e, m, ee, i)))
 		},
-		y,
+		te,
 		l.privateKey
 	];
 }
-function Kf(e, t, n, r) {
+function Qm(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: af(t[i.nodeIndex]),
+		hpkePublicKey: dm(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await jd(await r.hpke.importPublicKey(af(e[t])), "UpdatePathNode", z(Nd)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await Rp(await r.hpke.importPublicKey(dm(e[t])), "UpdatePathNode", z(Bp)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -7290,10 +8003,10 @@ function Kf(e, t, n, r) {
 		}))
 	});
 }
-async function qf(e, t, n) {
+async function $m(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await Rf(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new A("Expected non-blank parent node");
+		let { nodeIndex: i } = e[r], a = await Wm(t, i, n.hash), o = t[i];
+		if (o === void 0 || o.nodeType === "leaf") throw new N("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -7304,7 +8017,7 @@ async function qf(e, t, n) {
 	}
 	return t;
 }
-async function Jf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function eh(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -7325,27 +8038,27 @@ async function Jf(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function Yf(e, t) {
-	for (let n of $d(Y(t), X(e.length))) e[n] = void 0;
+function th(e, t) {
+	for (let n of om(Y(t), X(e.length))) e[n] = void 0;
 }
-async function Xf(e, t, n, r, i = !1) {
+async function nh(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new A("Leaf node not defined or is parent");
-		if (gl(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new k("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (r === void 0 || r.nodeType === "parent") throw new N("Leaf node not defined or is parent");
+		if (Sd(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new M("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && gl(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new k("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && Sd(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new M("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = vf(t, e).reverse();
-	Yf(a, t);
+	let o = wm(t, e).reverse();
+	th(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new k("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new M("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await Rf(a, t, r);
+		let n = await Wm(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -7355,89 +8068,89 @@ async function Xf(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!gl((await Rf(a, Y(t), r))[0], n.leafNode.parentHash)) throw new k("Parent hash did not match the UpdatePath");
+	if (!Sd((await Wm(a, Y(t), r))[0], n.leafNode.parentHash)) throw new M("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Zf(e, t, n) {
-	let r = yf(n, e);
-	for (let { nodeIndex: n } of r) if (tf(Y(t), n, e.length)) return n;
-	throw new k("Could not find common ancestor");
+function rh(e, t, n) {
+	let r = Tm(n, e);
+	for (let { nodeIndex: n } of r) if (cm(Y(t), n, e.length)) return n;
+	throw new M("Could not find common ancestor");
 }
-function Qf(e, t, n, r) {
-	let i = yf(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (tf(Y(t), a, e.length)) return {
+function ih(e, t, n, r) {
+	let i = Tm(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (cm(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new k("Could not find common ancestor");
+	throw new M("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var $f = V([W(kd), il(Uf)], (e) => [e.proposals, e.path]), ep = I([G(Ad), al(Wf)], (e, t) => ({
+var ah = V([W(Ip), ud(Ym)], (e) => [e.proposals, e.path]), oh = R([G(Lp), dd(Xm)], (e, t) => ({
 	proposals: e,
 	path: t
-})), tp = {
+})), sh = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, np = B(Bc, (e) => tp[e]), rp = L(Vc, ol(tp)), ip = {
+}, ch = B(Ku, (e) => sh[e]), lh = Ru(qu, fd(sh)), uh = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, ap = (e) => B(Hc, (e) => ip[e])(e), op = L(Uc, ol(ip)), sp = {
+}, dh = (e) => B(Ju, (e) => uh[e])(e), fh = Ru(Yu, fd(uh)), ph = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, cp = B(Bc, (e) => sp[e]), lp = L(Vc, ol(sp)), up = (e) => {
+}, mh = B(Ku, (e) => ph[e]), hh = Ru(qu, fd(ph)), gh = (e) => {
 	switch (e.senderType) {
-		case "member": return V([cp, Wc], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return V([cp, Wc], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return V([mh, Xu], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return V([mh, Xu], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return cp(e.senderType);
+		case "new_member_commit": return mh(e.senderType);
 	}
-}, dp = R(lp, (e) => {
+}, _h = zu(hh, (e) => {
 	switch (e) {
-		case "member": return F(Gc, (t) => ({
+		case "member": return L(Zu, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return F(Gc, (t) => ({
+		case "external": return L(Zu, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
-		case "new_member_proposal": return F(() => [void 0, 0], () => ({ senderType: e }));
-		case "new_member_commit": return F(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_proposal": return L(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_commit": return L(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function fp(e) {
+function vh(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var pp = V([np, H], (e) => [e.contentType, e.applicationData]), mp = V([np, md], (e) => [e.contentType, e.proposal]), hp = V([np, $f], (e) => [e.contentType, e.commit]), gp = (e) => {
+var yh = V([ch, H], (e) => [e.contentType, e.applicationData]), bh = V([ch, xp], (e) => [e.contentType, e.proposal]), xh = V([ch, ah], (e) => [e.contentType, e.commit]), Sh = (e) => {
 	switch (e.contentType) {
-		case "application": return pp(e);
-		case "proposal": return mp(e);
-		case "commit": return hp(e);
+		case "application": return yh(e);
+		case "proposal": return bh(e);
+		case "commit": return xh(e);
 	}
-}, _p = F(U, (e) => ({
+}, Ch = L(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), vp = F(Cd, (e) => ({
+})), wh = L(Ap, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), yp = F(ep, (e) => ({
+})), Th = L(oh, (e) => ({
 	contentType: "commit",
 	commit: e
-})), bp = R(rp, (e) => {
+})), Eh = zu(lh, (e) => {
 	switch (e) {
-		case "application": return _p;
-		case "proposal": return vp;
-		case "commit": return yp;
+		case "application": return Ch;
+		case "proposal": return wh;
+		case "commit": return Th;
 	}
 });
-function xp(e, t, n) {
+function Dh(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -7446,40 +8159,40 @@ function xp(e, t, n) {
 		context: n
 	};
 }
-var Sp = V([
+var Oh = V([
 	H,
-	Kc,
-	up,
+	Qu,
+	gh,
 	H,
-	gp
+	Sh
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), Cp = I([
+]), kh = R([
 	U,
-	qc,
-	dp,
+	$u,
+	_h,
 	U,
-	bp
+	Eh
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), wp = V([
-	Dl,
-	ap,
-	Sp,
+})), Ah = V([
+	Nd,
+	dh,
+	Oh,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return Nd(e.context);
+			case "new_member_commit": return Bp(e.context);
 			case "external":
-			case "new_member_proposal": return zc;
+			case "new_member_proposal": return Gu;
 		}
 	}
 ], (e) => [
@@ -7487,42 +8200,42 @@ var Sp = V([
 	e.wireformat,
 	e.content,
 	e
-]), Tp = (e) => {
+]), jh = (e) => {
 	switch (e.contentType) {
-		case "commit": return Ep(e);
+		case "commit": return Mh(e);
 		case "application":
-		case "proposal": return zc;
+		case "proposal": return Gu;
 	}
-}, Ep = B(H, (e) => e.confirmationTag), Dp = V([H, Tp], (e) => [e.signature, e]), Op = F(U, (e) => ({
+}, Mh = B(H, (e) => e.confirmationTag), Nh = V([H, jh], (e) => [e.signature, e]), Ph = L(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function kp(e) {
+function Fh(e) {
 	switch (e) {
-		case "commit": return I([U, Op], (e, t) => ({
+		case "commit": return R([U, Ph], (e, t) => ({
 			signature: e,
 			...t
 		}));
 		case "application":
-		case "proposal": return F(U, (t) => ({
+		case "proposal": return L(U, (t) => ({
 			signature: t,
 			contentType: e
 		}));
 	}
 }
-async function Ap(e, t, n, r, i, a) {
-	return Tl(e, "FramedContentTBS", z(wp)(xp(n, t, i)), r.signature, a);
+async function Ih(e, t, n, r, i, a) {
+	return jd(e, "FramedContentTBS", z(Ah)(Dh(n, t, i)), r.signature, a);
 }
-function jp(e, t, n) {
-	return wl(e, "FramedContentTBS", z(wp)(t), n);
+function Lh(e, t, n) {
+	return Ad(e, "FramedContentTBS", z(Ah)(t), n);
 }
-function Mp(e, t, n) {
+function Rh(e, t, n) {
 	return n.mac(e, t);
 }
-function Np(e, t, n, r) {
+function zh(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function Pp(e, t, n, r, i, a, o) {
+async function Bh(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -7536,94 +8249,94 @@ async function Pp(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await jp(a, s, o);
+	}, c = await Lh(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var Fp = V([
-	ap,
-	Sp,
-	Dp
+var Vh = V([
+	dh,
+	Oh,
+	Nh
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-R(Cp, (e) => F(kp(e.contentType), (t) => ({
+zu(kh, (e) => L(Fh(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var Ip = V([wp, Dp], (e) => [e.contentTbs, e.auth]);
-function Lp(e, t, n) {
-	return n.mac(e, z(Ip)(t));
+var Hh = V([Ah, Nh], (e) => [e.contentTbs, e.auth]);
+function Uh(e, t, n) {
+	return n.mac(e, z(Hh)(t));
 }
-function Rp(e, t, n, r) {
-	return r.verifyMac(e, n, z(Ip)(t));
+function Wh(e, t, n, r) {
+	return r.verifyMac(e, n, z(Hh)(t));
 }
-function zp(e, t) {
-	return nl("MLS 1.0 Proposal Reference", z(Fp)(e), t);
+function Gh(e, t) {
+	return cd("MLS 1.0 Proposal Reference", z(Vh)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var Bp = V([
-	Nd,
-	W(yl),
+var Kh = V([
+	Bp,
+	W(Td),
 	H,
-	Wc
+	Xu
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), Vp = I([
-	Pd,
-	G(bl),
+]), qh = R([
+	Vp,
+	G(Ed),
 	U,
-	Gc
+	Zu
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), Hp = V([Bp, H], (e) => [e, e.signature]), Up = I([Vp, U], (e, t) => ({
+})), Jh = V([Kh, H], (e) => [e, e.signature]), Yh = R([qh, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function Wp(e) {
+function Xh(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = uf(t.extensionData, 0);
-		if (e === void 0) throw new mi("Could not decode RatchetTree");
+		let e = gm(t.extensionData, 0);
+		if (e === void 0) throw new ho("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Gp(e, t, n) {
-	let r = await wl(t, "GroupInfoTBS", z(Bp)(e), n);
+async function Zh(e, t, n) {
+	let r = await Ad(t, "GroupInfoTBS", z(Kh)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Kp(e, t, n) {
-	return Tl(t, "GroupInfoTBS", z(Bp)(e), e.signature, n);
+function Qh(e, t, n) {
+	return jd(t, "GroupInfoTBS", z(Kh)(e), e.signature, n);
 }
-async function qp(e, t, n, r) {
-	let i = await K(await Fd(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function $h(e, t, n, r) {
+	let i = await K(await Hp(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Jp(e, t, n) {
+async function eg(e, t, n) {
 	return K(await n.extract(e, t), "welcome", n);
 }
-async function Yp(e, t, n, r, i) {
-	return Du(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function tg(e, t, n, r, i) {
+	return Pf(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function Xp(e, t, n, r) {
-	let i = await Fd(n, e, r, t), a = await K(i, "encryption", r);
-	return [await Zp(i, r), a];
+async function ng(e, t, n, r) {
+	let i = await Hp(n, e, r, t), a = await K(i, "encryption", r);
+	return [await rg(i, r), a];
 }
-async function Zp(e, t) {
+async function rg(e, t) {
 	return {
 		initSecret: await K(e, "init", t),
 		senderDataSecret: await K(e, "sender data", t),
@@ -7635,8 +8348,8 @@ async function Zp(e, t) {
 		epochAuthenticator: await K(e, "authentication", t)
 	};
 }
-async function Qp(e, t, n, r, i) {
-	let a = await Id(n, e, t, i), o = await Jp(a, r, i), [s, c] = await Xp(a, r, n, i);
+async function ig(e, t, n, r, i) {
+	let a = await Up(n, e, t, i), o = await eg(a, r, i), [s, c] = await ng(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -7645,27 +8358,27 @@ async function Qp(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var $p = V([
+var ag = V([
 	H,
-	Wc,
-	Qc(Wc, H)
+	Xu,
+	id(Xu, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), em = I([
+]), og = R([
 	U,
-	Gc,
-	$c(Gc, U)
+	Zu,
+	ad(Zu, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), tm = V([$p, $p], (e) => [e.handshake, e.application]), nm = I([em, em], (e, t) => ({
+})), sg = V([ag, ag], (e) => [e.handshake, e.application]), cg = R([og, og], (e, t) => ({
 	handshake: e,
 	application: t
-})), rm = W(tm), im = G(nm);
-function am(e) {
+})), lg = W(sg), ug = G(cg);
+function dg(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -7674,121 +8387,121 @@ function am(e) {
 	}
 	return t;
 }
-async function om(e, t, n) {
+async function fg(e, t, n) {
 	return await Promise.all([].map(async (e) => {
-		let t = await sm(e, "application", n);
+		let t = await pg(e, "application", n);
 		return {
-			handshake: await sm(e, "handshake", n),
+			handshake: await pg(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function sm(e, t, n) {
+async function pg(e, t, n) {
 	return {
-		secret: await Du(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await Pf(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var cm = V([
-	ap,
-	Sp,
+var mg = V([
+	dh,
+	Oh,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function lm(e, t, n) {
-	let [r, i] = cm(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function hg(e, t, n) {
+	let [r, i] = mg(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function um(e, t, n) {
+function gg(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var dm = V([
+var _g = V([
 	H,
-	il(H),
-	W(zu)
+	ud(H),
+	W(Kf)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), fm = I([
+]), vg = R([
 	U,
-	al(U),
-	G(Bu)
+	dd(U),
+	G(qf)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), pm = V([H, zf], (e) => [e.newMember, e.encryptedGroupSecrets]), mm = I([U, Bf], (e, t) => ({
+})), yg = V([H, Gm], (e) => [e.newMember, e.encryptedGroupSecrets]), bg = R([U, Km], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), hm = V([
-	dl,
-	W(pm),
+})), xg = V([
+	_d,
+	W(yg),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), gm = I([
-	fl,
-	G(mm),
+]), Sg = R([
+	vd,
+	G(bg),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function _m(e, t) {
-	return Du(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function Cg(e, t) {
+	return Pf(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function vm(e, t) {
-	return Du(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function wg(e, t) {
+	return Pf(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function ym(e, t, n) {
-	let r = await vm(t, n), i = await _m(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, z(Hp)(e));
+async function Tg(e, t, n) {
+	let r = await wg(t, n), i = await Cg(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, z(Jh)(e));
 }
-async function bm(e, t, n, r) {
-	let i = await Jp(t, n, r.kdf), a = await vm(i, r), o = await _m(i, r);
-	return Up(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function Eg(e, t, n, r) {
+	let i = await eg(t, n, r.kdf), a = await wg(i, r), o = await Cg(i, r);
+	return Yh(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function xm(e, t, n, r) {
-	return jd(e, "Welcome", t, z(dm)(n), r);
+function Dg(e, t, n, r) {
+	return Rp(e, "Welcome", t, z(_g)(n), r);
 }
-async function Sm(e, t, n, r) {
-	let i = n.secrets.find((e) => gl(e.newMember, t));
-	if (i === void 0) throw new k("No matching secret found");
-	return fm(await Md(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+async function Og(e, t, n, r) {
+	let i = n.secrets.find((e) => Sd(e.newMember, t));
+	if (i === void 0) throw new M("No matching secret found");
+	return vg(await zp(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function Cm(e) {
+function kg(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function wm(e, t, n, r) {
-	let i = Jd(X(e.length)), a = (await Tm(e, t, n, r))[i];
-	if (a === void 0) throw new A("Could not find secret for root");
+async function Ag(e, t, n, r) {
+	let i = tm(X(e.length)), a = (await jg(e, t, n, r))[i];
+	if (a === void 0) throw new N("Could not find secret for root");
 	return K(a, "path", r);
 }
-async function Tm(e, t, n, r) {
-	let i = Jd(X(e.length)), a = t, o = { [t]: n };
+async function jg(e, t, n, r) {
+	let i = tm(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = Sf(e, a);
+		let t = Om(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-Qc(Wc, H), $c(Gc, U);
-function Em(e, t) {
+id(Xu, H), ad(Zu, U);
+function Mg(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7797,7 +8510,7 @@ function Em(e, t) {
 		}
 	};
 }
-function Dm(e, t) {
+function Ng(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -7806,7 +8519,7 @@ function Dm(e, t) {
 		}
 	};
 }
-async function Om(e, t, n) {
+async function Pg(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -7817,13 +8530,13 @@ async function Om(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var km = V([md, il(Wc)], (e) => [e.proposal, e.senderLeafIndex]), Am = I([Cd, al(Gc)], (e, t) => ({
+var Fg = V([xp, ud(Xu)], (e) => [e.proposal, e.senderLeafIndex]), Ig = R([Ap, dd(Zu)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-Xc(km), Zc(Am);
-function jm(e, t, n, r) {
-	let i = ai(e);
+nd(Fg), rd(Ig);
+function Lg(e, t, n, r) {
+	let i = ao(e);
 	return {
 		...t,
 		[i]: {
@@ -7833,28 +8546,28 @@ function jm(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var Mm = { findPsk(e) {} };
-async function Nm(e, t, n, r) {
+var Rg = { findPsk(e) {} };
+async function zg(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new k("Could not find pskId referenced in proposal");
-		return [await Hu(o, i, c, a, e.length, n), [...s, i]];
+		if (c === void 0) throw new M("Could not find pskId referenced in proposal");
+		return [await Yf(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Pm(e, t, n) {
+function Bg(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Fm = I([
-	G(Uc),
-	G(Uc),
-	G(jl)
+var Vg = R([
+	G(Yu),
+	G(Yu),
+	G(Ld)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Im = {
+})), Hg = {
 	keyRetentionConfig: {
 		retainKeysForGenerations: 10,
 		retainKeysForEpochs: 4,
@@ -7866,10 +8579,10 @@ var Fm = I([
 	},
 	keyPackageEqualityConfig: {
 		compareKeyPackages(e, t) {
-			return gl(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+			return Sd(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 		},
 		compareKeyPackageToLeafNode(e, t) {
-			return gl(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+			return Sd(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 		}
 	},
 	paddingConfig: {
@@ -7879,39 +8592,39 @@ var Fm = I([
 	authService: { async validateCredential(e, t) {
 		return !0;
 	} }
-}, Lm = I([U, Bl], (e, t) => ({
+}, Ug = R([U, Kd], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-R(F(U, (e) => new TextDecoder().decode(e)), (e) => {
+zu(L(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return Ic({ kind: "active" });
-		case "suspendedPendingReinit": return F(td, (e) => ({
+		case "active": return Hu({ kind: "active" });
+		case "suspendedPendingReinit": return L(cp, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return Ic({ kind: "removedFromGroup" });
-		default: return Lc();
+		case "removedFromGroup": return Hu({ kind: "removedFromGroup" });
+		default: return Uu();
 	}
 });
-var Rm = V([
+var Wg = V([
 	H,
-	rm,
-	lf,
+	lg,
+	hm,
 	H,
-	Nd
+	Bp
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), zm = I([
+]), Gg = R([
 	U,
-	im,
-	uf,
+	ug,
+	gm,
 	U,
-	Pd
+	Vp
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -7919,12 +8632,12 @@ var Rm = V([
 	senderDataSecret: r,
 	groupContext: i
 }));
-el(Rm), tl(zm), el(Rm);
-function Bm(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new hi("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new hi("Cannot send messages after being removed from group");
+od(Wg), sd(Gg), od(Wg);
+function Kg(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new go("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new go("Cannot send messages after being removed from group");
 }
-var Vm = {
+var qg = {
 	add: [],
 	update: [],
 	remove: [],
@@ -7933,140 +8646,140 @@ var Vm = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Hm(e) {
+function Jg(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Um(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new k("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new k("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new k("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new k("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Gd(q(i)))))) return new k("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => xl(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new k("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => gl(z(zu)(t.proposal.psk.preSharedKeyId), z(zu)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new k("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new k("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Hm(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+async function Yg(e, t, n, r, i, a) {
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new M("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new M("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new M("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new M("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Qp(q(i)))))) return new M("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Dd(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new M("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => Sd(z(Kf)(t.proposal.psk.preSharedKeyId), z(Kf)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new M("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new M("Commit cannot contain multiple GroupContextExtensions proposals");
+	let o = Jg(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Fm(s.extensionData, 0);
-		if (t === void 0) return new mi("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Gm(t[0], e.leaf.capabilities))) return new k("Not all members support required capabilities");
-		if (!e.add.every((e) => Gm(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new k("Commit contains add proposals of member without required capabilities");
+		let t = Vg(s.extensionData, 0);
+		if (t === void 0) return new ho("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Zg(t[0], e.leaf.capabilities))) return new M("Not all members support required capabilities");
+		if (!e.add.every((e) => Zg(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new M("Commit contains add proposals of member without required capabilities");
 	}
-	return await Wm(o, i);
+	return await Xg(o, i);
 }
-async function Wm(e, t) {
+async function Xg(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Lm(e.extensionData, 0);
-		if (n === void 0) return new mi("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new k("Could not validate external credential");
+		let n = Ug(e.extensionData, 0);
+		if (n === void 0) return new ho("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new M("Could not validate external credential");
 	}
 }
-function Gm(e, t) {
+function Zg(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Km(e, t, n, r, i, a) {
+async function Qg(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!Wd(u)) return new k("Received Ratchet Tree is not structurally sound");
-			let e = ai(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new k("hpke keys not unique");
+			if (!Zp(u)) return new M("Received Ratchet Tree is not structurally sound");
+			let e = ao(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new M("hpke keys not unique");
 			o.add(e);
-			let i = ai(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new k("signature keys not unique");
+			let i = ao(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new M("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Xm(l.leaf, t, !1, n, r, a.signature) : await qm(l.leaf, Gd(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await n_(l.leaf, t, !1, n, r, a.signature) : await $g(l.leaf, Qp(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (Wd(u)) return new k("Received Ratchet Tree is not structurally sound");
-			let t = ai(l.parent.hpkePublicKey);
-			if (o.has(t)) return new k("hpke keys not unique");
+			if (Zp(u)) return new M("Received Ratchet Tree is not structurally sound");
+			let t = ao(l.parent.hpkePublicKey);
+			if (o.has(t)) return new M("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = $d(Y(n), X(e.length));
-				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new k("Unmerged leaf did not represent a non-blank descendant leaf node");
+				let n = J(t), r = om(Y(n), X(e.length));
+				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new M("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new A("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new k("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new N("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new M("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new k("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new M("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await Ff(e, a.hash)) return new gi("Unable to verify parent hash");
-	if (!gl(i, await kf(e, a.hash))) return new k("Unable to verify tree hash");
+	if (!await Vm(e, a.hash)) return new _o("Unable to verify parent hash");
+	if (!Sd(i, await Fm(e, a.hash))) return new M("Unable to verify tree hash");
 }
-async function qm(e, t, n, r, i) {
-	if (!await _u(e, n.groupId, t, i)) return new gi("Could not verify leaf node signature");
-	let a = await Ym(e, n, r);
+async function $g(e, t, n, r, i) {
+	if (!await wf(e, n.groupId, t, i)) return new _o("Could not verify leaf node signature");
+	let a = await t_(e, n, r);
 	if (a !== void 0) return a;
 }
-function Jm(e) {
+function e_(e) {
 	if (e !== void 0) throw e;
 }
-async function Ym(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new k("Could not validate credential");
+async function t_(e, t, n) {
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new M("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Fm(r.extensionData, 0);
-		if (t === void 0) return new mi("Could not decode required_capabilities");
-		if (!Gm(t[0], e.capabilities)) return new k("LeafNode does not support required capabilities");
+		let t = Vg(r.extensionData, 0);
+		if (t === void 0) return new ho("Could not decode required_capabilities");
+		if (!Zg(t[0], e.capabilities)) return new M("LeafNode does not support required capabilities");
 	}
-	if (!xl(e.extensions, e.capabilities)) return new k("LeafNode contains extension not listed in capabilities");
+	if (!Dd(e.extensions, e.capabilities)) return new M("LeafNode contains extension not listed in capabilities");
 }
-async function Xm(e, t, n, r, i, a) {
-	if (!await vu(e, a)) return new gi("Could not verify leaf node signature");
+async function n_(e, t, n, r, i, a) {
+	if (!await Tf(e, a)) return new _o("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new k("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new M("Current time not within Lifetime");
 	}
-	let o = await Ym(e, t, i);
+	let o = await t_(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Zm(e, t, n) {
+async function r_(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new k("LeafNode has credential that is not supported by member of the group");
-		let e = ai(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new k("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new M("LeafNode has credential that is not supported by member of the group");
+		let e = ao(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new M("hpke keys not unique");
 		r.add(e);
-		let s = ai(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== Gd(q(a))) return new k("signature keys not unique");
+		let s = ao(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== Qp(q(a))) return new M("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = ai(o.parent.hpkePublicKey);
-		if (r.has(e)) return new k("hpke keys not unique");
+		let e = ao(o.parent.hpkePublicKey);
+		if (r.has(e)) return new M("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function Qm(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new k("Invalid CipherSuite");
-	if (e.version !== t.version) return new k("Invalid mls version");
-	let s = await Zm(n, e.leafNode);
+async function i_(e, t, n, r, i, a, o) {
+	if (e.cipherSuite !== t.cipherSuite) return new M("Invalid CipherSuite");
+	if (e.version !== t.version) return new M("Invalid mls version");
+	let s = await r_(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Xm(e.leafNode, t, r, i, a, o);
+	let c = await n_(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await wu(e, o)) return new gi("Invalid keypackage signature");
-	if (gl(e.initKey, e.leafNode.hpkePublicKey)) return new k("Cannot have identicial init and encryption keys");
+	if (!await jf(e, o)) return new _o("Invalid keypackage signature");
+	if (Sd(e.initKey, e.leafNode.hpkePublicKey)) return new M("Cannot have identicial init and encryption keys");
 }
-function $m(e, t) {
-	if (t[Y(J(e.removed))] === void 0) return new k("Tried to remove empty leaf node");
+function a_(e, t) {
+	if (t[Y(J(e.removed))] === void 0) return new M("Tried to remove empty leaf node");
 }
-async function eh(e, t, n, r, i, a) {
+async function o_(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[ai(r.reference)];
-		if (i === void 0) throw new k("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[ao(r.reference)];
+		if (i === void 0) throw new M("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -8075,11 +8788,11 @@ async function eh(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Vm), c = new Uint8Array(a.kdf.size);
-	if (s.external_init.length > 0 || s.reinit.length > 0) throw new k("Unsupported proposal");
+	}, qg), c = new Uint8Array(a.kdf.size);
+	if (s.external_init.length > 0 || s.reinit.length > 0) throw new M("Unsupported proposal");
 	{
-		Jm(await Um(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Hm(s.group_context_extensions), [l, u] = await oh(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Nm(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		e_(await Yg(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Jg(s.group_context_extensions), [l, u] = await f_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await zg(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -8095,14 +8808,14 @@ async function eh(e, t, n, r, i, a) {
 		};
 	}
 }
-function th(e, t) {
+function s_(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[ai(n.pskId)];
-		if (e !== void 0 && gl(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (n.psktype === "external") return t[ao(n.pskId)];
+		if (e !== void 0 && Sd(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function nh(e, t, n, r, i, a, o) {
-	let s = await lm(await um(e.confirmedTranscriptHash, a, o), {
+async function c_(e, t, n, r, i, a, o) {
+	let s = await hg(await gg(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -8114,48 +8827,48 @@ async function nh(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function rh(e, t, n, r, i, a, o, s = Im) {
-	return (await ih(e, t, n, r, i, a, o, s))[0];
+async function l_(e, t, n, r, i, a, o, s = Hg) {
+	return (await u_(e, t, n, r, i, a, o, s))[0];
 }
-async function ih(e, t, n, r, i, a, o, s = Im) {
-	let c = await Tu(t, i.hash), l = await Sm(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new mi("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await Nm(l.psks, r, i, u), p = await bm(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new mi("Could not decode group info");
-	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new k("No prior state passed for resumption");
-	if (!xl(p.groupContext.extensions, t.leafNode.capabilities)) throw new hi("client does not support every extension in the GroupContext");
-	let m = Wp(p) ?? a;
-	if (m === void 0) throw new hi("No RatchetTree passed and no ratchet_tree extension");
+async function u_(e, t, n, r, i, a, o, s = Hg) {
+	let c = await Mf(t, i.hash), l = await Og(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new ho("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await zg(l.psks, r, i, u), p = await Eg(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new ho("Could not decode group info");
+	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new M("No prior state passed for resumption");
+	if (!Dd(p.groupContext.extensions, t.leafNode.capabilities)) throw new go("client does not support every extension in the GroupContext");
+	let m = Xh(p) ?? a;
+	if (m === void 0) throw new go("No RatchetTree passed and no ratchet_tree extension");
 	let h = m[Y(J(p.signer))];
-	if (h === void 0) throw new k("Could not find signer leafNode");
-	if (h.nodeType === "parent") throw new k("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new k("Could not validate credential");
-	if (!await Kp(p, h.leaf.signaturePublicKey, i.signature)) throw new gi("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new k("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Jm(await Km(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let g = Cf(m, t.leafNode);
-	if (g === void 0) throw new k("Could not find own leaf when processing welcome");
+	if (h === void 0) throw new M("Could not find signer leafNode");
+	if (h.nodeType === "parent") throw new M("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new M("Could not validate credential");
+	if (!await Qh(p, h.leaf.signaturePublicKey, i.signature)) throw new _o("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new M("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	e_(await Qg(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let g = km(m, t.leafNode);
+	if (g === void 0) throw new M("Could not find own leaf when processing welcome");
 	let _ = {
 		leafIndex: g,
 		privateKeys: { [Y(g)]: n.hpkePrivateKey }
-	}, v = Zf(m, g, J(p.signer)), y = l.pathSecret === void 0 ? _ : Em(await Om(await Tm(m, v, l.pathSecret, i.kdf), g, i), _), [b, x] = await Xp(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await qp(p, l.joinerSecret, d, i)) throw new gi("Could not verify confirmation tag");
-	let S = await om(X(m.length), x, i.kdf);
-	return ci(x), ci(l.joinerSecret), [{
+	}, ee = rh(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : Mg(await Pg(await jg(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await ng(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await $h(p, l.joinerSecret, d, i)) throw new _o("Could not verify confirmation tag");
+	let y = await fg(X(m.length), v, i.kdf);
+	return co(v), co(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: m,
-		privatePath: y,
+		privatePath: te,
 		signaturePrivateKey: n.signaturePrivateKey,
 		confirmationTag: p.confirmationTag,
 		unappliedProposals: {},
-		keySchedule: b,
-		secretTree: S,
+		keySchedule: ne,
+		secretTree: y,
 		historicalReceiverData: /* @__PURE__ */ new Map(),
 		groupActiveState: { kind: "active" },
 		clientConfig: s
 	}, p.extensions];
 }
-async function ah(e, t, n, r, i, a = Im) {
+async function d_(e, t, n, r, i, a = Hg) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -8166,14 +8879,14 @@ async function ah(e, t, n, r, i, a = Im) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await kf(o, i.hash),
+		treeHash: await Fm(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Jm(await Wm(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Zp(u, i.kdf), f = await Mp(d.confirmationKey, c, i.hash), p = await om(1, await K(u, "encryption", i.kdf), i.kdf);
-	return ci(u), {
+	e_(await Xg(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await rg(u, i.kdf), f = await Rh(d.confirmationKey, c, i.hash), p = await fg(1, await K(u, "encryption", i.kdf), i.kdf);
+	return co(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -8187,107 +8900,107 @@ async function ah(e, t, n, r, i, a = Im) {
 		clientConfig: a
 	};
 }
-async function oh(e, t, n, r, i, a, o) {
+async function f_(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new A("No sender index found for update proposal");
-		return Jm(await qm(a.update.leafNode, r, n, i, o)), Jm(await Zm(e, a.update.leafNode, r)), mf(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Jm($m(n.remove, e)), hf(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Jm(await Qm(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = pf(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [Gd(d), s.add.keyPackage]]];
+		if (r === void 0) throw new N("No sender index found for update proposal");
+		return e_(await $g(a.update.leafNode, r, n, i, o)), e_(await r_(e, a.update.leafNode, r)), bm(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (e_(a_(n.remove, e)), xm(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		e_(await i_(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = ym(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [Qp(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function sh(e, t, n, r) {
-	let i = await zp(t, r);
+async function p_(e, t, n, r) {
+	let i = await Gh(t, r);
 	return {
 		...e,
-		unappliedProposals: jm(i, e.unappliedProposals, n, fp(t.content.sender))
+		unappliedProposals: Lg(i, e.unappliedProposals, n, vh(t.content.sender))
 	};
 }
-function ch(e) {
-	let t = Pm(e.historicalReceiverData, e.groupContext.epoch, {
+function m_(e) {
+	let t = Bg(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? lh(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? h_(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function lh(e, t) {
+function h_(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...am(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...dg(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var uh = (e) => {
+var g_ = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return zc;
+		case "new_member_commit": return Gu;
 	}
 };
-function dh(e) {
+function __(e) {
 	switch (e) {
-		case "member": return F(U, (t) => ({
+		case "member": return L(U, (t) => ({
 			senderType: e,
 			membershipTag: t
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Ic({ senderType: e });
+		case "new_member_commit": return Hu({ senderType: e });
 	}
 }
-var fh = V([
-	Sp,
-	Dp,
-	uh
+var v_ = V([
+	Oh,
+	Nh,
+	g_
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), ph = R(Cp, (e) => I([kp(e.contentType), dh(e.sender.senderType)], (t, n) => ({
+]), y_ = zu(kh, (e) => R([Fh(e.contentType), __(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function mh(e, t, n) {
+function b_(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return wf(e, J(n.sender.leafIndex));
+		case "member": return Am(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = hh(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new k("Received external but no external_sender extension");
+			let e = x_(t.extensions, n.sender.senderIndex);
+			if (e === void 0) throw new M("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new k("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new k("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new M("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new M("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new k("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new k("Commit contains no update path");
+			if (n.contentType !== "commit") throw new M("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new M("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function hh(e, t) {
+function x_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Lm(n.extensionData, 0);
-		if (e === void 0) throw new mi("Could not decode ExternalSender");
+		let e = Ug(n.extensionData, 0);
+		if (e === void 0) throw new ho("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function gh(e, t, n, r) {
-	if (n.content.contentType === "application") throw new hi("Can't make an application message public");
+async function S_(e, t, n, r) {
+	if (n.content.contentType === "application") throw new go("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Lp(e, {
-			contentTbs: xp(n.content, "mls_public_message", t),
+		let i = await Uh(e, {
+			contentTbs: Dh(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -8303,13 +9016,13 @@ async function gh(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function _h(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new hi("Can't make an application message public");
-	if (r.senderType === "member" && !await Rp(e, {
-		contentTbs: xp(r.content, "mls_public_message", t),
+async function C_(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new go("Can't make an application message public");
+	if (r.senderType === "member" && !await Wh(e, {
+		contentTbs: Dh(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new gi("Could not verify membership");
-	if (!await Ap(a === void 0 ? mh(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new gi("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new _o("Could not verify membership");
+	if (!await Ih(a === void 0 ? b_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new _o("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -8317,107 +9030,107 @@ async function _h(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-var vh = () => {
+var w_ = () => {
 	throw Error("mls: PrivateMessage is not supported");
 };
-async function yh(e, t) {
-	let { state: n, pskIndex: r = th(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Bm(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = bh(n, o), f = await eh(n, d, J(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new hi("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, v] = f.needsUpdatePath ? await Gf(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function T_(e, t) {
+	let { state: n, pskIndex: r = s_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Kg(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = E_(n, o), f = await o_(n, d, J(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new go("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await Zm(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
 		void 0
-	], y = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, b = {
+	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
-		extensions: y
-	}, x = Em(v === void 0 ? n.privatePath : Dm(n.privatePath, await i.hpke.exportPrivateKey(v)), await Om(Cm(_), n.privatePath.leafIndex, i)), S = _.at(-1), ee = S === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await wm(h, q(S.nodeIndex), S.secret, i.kdf), { signature: te, framedContent: C } = await Pp(n.groupContext, u, {
+		extensions: te
+	}, v = Mg(ee === void 0 ? n.privatePath : Ng(n.privatePath, await i.hpke.exportPrivateKey(ee)), await Pg(kg(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Ag(h, q(y.nodeIndex), y.secret, i.kdf), { signature: re, framedContent: x } = await Bh(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), w = await nh(b, u, C, te, await kf(h, i.hash), n.confirmationTag, i.hash), ne = await Qp(n.keySchedule.initSecret, ee, w, f.pskSecret, i.kdf), re = await Mp(ne.keySchedule.confirmationKey, w.confirmedTranscriptHash, i.hash), [ie, ae, oe] = await Th(a, n, c, C, {
-		contentType: C.contentType,
-		signature: te,
-		confirmationTag: re
-	}, i), se = await xh(s, w, re, n, h, i, ne, f, _, l), ce = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, c, n.signaturePrivateKey, i.signature), S = await c_(ne, u, x, re, await Fm(h, i.hash), n.confirmationTag, i.hash), C = await ig(n.keySchedule.initSecret, b, S, f.pskSecret, i.kdf), ie = await Rh(C.keySchedule.confirmationKey, S.confirmedTranscriptHash, i.hash), [ae, w, T] = await j_(a, n, c, x, {
+		contentType: x.contentType,
+		signature: re,
+		confirmationTag: ie
+	}, i), oe = await D_(s, S, ie, n, h, i, C, f, _, l), se = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [le, ue] = ch(n), de = {
-		groupContext: w,
+	}, [ce, le] = m_(n), ue = {
+		groupContext: S,
 		ratchetTree: h,
-		secretTree: await om(X(h.length), ne.encryptionSecret, i.kdf),
-		keySchedule: ne.keySchedule,
-		privatePath: x,
+		secretTree: await fg(X(h.length), C.encryptionSecret, i.kdf),
+		keySchedule: C.keySchedule,
+		privatePath: v,
 		unappliedProposals: {},
-		historicalReceiverData: le,
-		confirmationTag: re,
+		historicalReceiverData: ce,
+		confirmationTag: ie,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: ce,
+		groupActiveState: se,
 		clientConfig: n.clientConfig
 	};
-	return ci(ee), ci(ne.encryptionSecret), ci(ne.joinerSecret), {
-		newState: de,
-		welcome: se,
-		commit: ie,
+	return co(b), co(C.encryptionSecret), co(C.joinerSecret), {
+		newState: ue,
+		welcome: oe,
+		commit: ae,
 		consumed: [
-			...oe,
-			...ue,
+			...T,
+			...le,
 			n.keySchedule.initSecret
 		]
 	};
 }
-function bh(e, t) {
+function E_(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: oi(e)
+		reference: oo(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function xh(e, t, n, r, i, a, o, s, c, l) {
-	let u = await ym(e ? await wh(t, n, r, i, l, a) : await Ch(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Sh(i, e, r, c, a, t, u, o, s))) : [];
+async function D_(e, t, n, r, i, a, o, s, c, l) {
+	let u = await Tg(e ? await A_(t, n, r, i, l, a) : await k_(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => O_(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function Sh(e, t, n, r, i, a, o, s, c) {
-	let l = Zf(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await xm(await i.hpke.importPublicKey(a.initKey), o, {
+async function O_(e, t, n, r, i, a, o, s, c) {
+	let l = rh(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Dg(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Tu(a, i.hash),
+		newMember: await Mf(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function Ch(e, t, n, r, i) {
-	return Gp({
+async function k_(e, t, n, r, i) {
+	return Zh({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function wh(e, t, n, r, i, a) {
-	let o = z(lf)(r);
-	return await Ch(e, t, n, [...i, {
+async function A_(e, t, n, r, i, a) {
+	let o = z(hm)(r);
+	return await k_(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Th(e, t, n, r, i, a) {
+async function j_(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -8427,13 +9140,13 @@ async function Th(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await gh(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await S_(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await vh(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await w_(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -8448,26 +9161,26 @@ async function Th(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Eh(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Qf(e, J(t.leafIndex), n, i);
-	for (let [e, n] of Dh(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function M_(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = ih(e, J(t.leafIndex), n, i);
+	for (let [e, n] of N_(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await Md(i, "UpdatePathNode", z(Nd)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await zp(i, "UpdatePathNode", z(Bp)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new A("No overlap between provided private keys and update path");
+	throw new N("No overlap between provided private keys and update path");
 }
-function Dh(e, t) {
+function N_(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var Oh = V([
+var P_ = V([
 	H,
-	Kc,
-	np,
+	Qu,
+	ch,
 	H,
 	H,
 	H
@@ -8478,10 +9191,10 @@ var Oh = V([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), kh = I([
+]), F_ = R([
 	U,
-	qc,
-	rp,
+	$u,
+	lh,
 	U,
 	U,
 	U
@@ -8492,51 +9205,51 @@ var Oh = V([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), Ah = V([ap, fh], (e) => [e.wireformat, e.publicMessage]), jh = V([ap, hm], (e) => [e.wireformat, e.welcome]), Mh = V([ap, Oh], (e) => [e.wireformat, e.privateMessage]), Nh = V([ap, Hp], (e) => [e.wireformat, e.groupInfo]), Ph = V([ap, xu], (e) => [e.wireformat, e.keyPackage]), Fh = (e) => {
+})), I_ = V([dh, v_], (e) => [e.wireformat, e.publicMessage]), L_ = V([dh, xg], (e) => [e.wireformat, e.welcome]), R_ = V([dh, P_], (e) => [e.wireformat, e.privateMessage]), z_ = V([dh, Jh], (e) => [e.wireformat, e.groupInfo]), B_ = V([dh, Of], (e) => [e.wireformat, e.keyPackage]), V_ = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Ah(e);
-		case "mls_welcome": return jh(e);
-		case "mls_private_message": return Mh(e);
-		case "mls_group_info": return Nh(e);
-		case "mls_key_package": return Ph(e);
+		case "mls_public_message": return I_(e);
+		case "mls_welcome": return L_(e);
+		case "mls_private_message": return R_(e);
+		case "mls_group_info": return z_(e);
+		case "mls_key_package": return B_(e);
 	}
-}, Ih = R(op, (e) => {
+}, H_ = zu(fh, (e) => {
 	switch (e) {
-		case "mls_public_message": return F(ph, (t) => ({
+		case "mls_public_message": return L(y_, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return F(gm, (t) => ({
+		case "mls_welcome": return L(Sg, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return F(kh, (t) => ({
+		case "mls_private_message": return L(F_, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return F(Up, (t) => ({
+		case "mls_group_info": return L(Yh, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return F(Su, (t) => ({
+		case "mls_key_package": return L(kf, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Lh = z(V([Dl, Fh], (e) => [e.version, e])), Rh = I([Ol, Ih], (e, t) => ({
+}), U_ = z(V([Nd, V_], (e) => [e.version, e])), W_ = R([Pd, H_], (e, t) => ({
 	...t,
 	version: e
-})), zh = () => "accept";
+})), G_ = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Bh(e, t, n, r, i = zh) {
-	if (t.content.epoch < e.groupContext.epoch) throw new k("Cannot process message, epoch too old");
-	let a = await _h(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+async function K_(e, t, n, r, i = G_) {
+	if (t.content.epoch < e.groupContext.epoch) throw new M("Cannot process message, epoch too old");
+	let a = await C_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: fp(a.content.sender)
+				senderLeafIndex: vh(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -8544,16 +9257,16 @@ async function Bh(e, t, n, r, i = zh) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await sh(e, a, a.content.proposal, r.hash),
+			newState: await p_(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return Vh(e, a, "mls_public_message", n, i, r);
+	return q_(e, a, "mls_public_message", n, i, r);
 }
-async function Vh(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new k("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await eh(e, t.content.commit.proposals, o, r, !1, a), c = i({
+async function q_(e, t, n, r, i, a) {
+	if (t.content.epoch !== e.groupContext.epoch) throw new M("Could not validate epoch");
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await o_(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -8565,10 +9278,10 @@ async function Vh(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new k("Cannot verify commit leaf node because no commiter leaf index found");
-		Jm(await qm(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Jm(await Zm(s.tree, t.content.commit.path.leafNode, n));
+		if (n === void 0) throw new M("Cannot verify commit leaf node because no commiter leaf index found");
+		e_(await $g(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), e_(await r_(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new k("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new M("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -8582,16 +9295,16 @@ async function Vh(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Hh(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [df(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await kf(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new k("Received content as commit, but not auth");
-	let m = await nh(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Qp(h, d, m, s.pskSecret, a.kdf);
-	if (!await Np(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new gi("Could not verify confirmation tag");
-	let _ = await om(X(f.length), g.encryptionSecret, a.kdf), v = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, y = s.selfRemoved ? { kind: "removedFromGroup" } : v === void 0 ? { kind: "active" } : {
+	} : e.groupContext, [u, d, f] = await J_(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [_m(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Fm(f, a.hash);
+	if (t.auth.contentType !== "commit") throw new M("Received content as commit, but not auth");
+	let m = await c_(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await ig(h, d, m, s.pskSecret, a.kdf);
+	if (!await zh(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new _o("Could not verify confirmation tag");
+	let _ = await fg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
-		reinit: v
-	}, [b, x] = ch(e);
-	ci(d), ci(g.joinerSecret), ci(g.encryptionSecret);
-	let S = [...x, h];
+		reinit: ee
+	}, [ne, v] = m_(e);
+	co(d), co(g.joinerSecret), co(g.encryptionSecret);
+	let y = [...v, h];
 	return {
 		newState: {
 			...e,
@@ -8601,24 +9314,24 @@ async function Vh(e, t, n, r, i, a) {
 			groupContext: m,
 			keySchedule: g.keySchedule,
 			confirmationTag: t.auth.confirmationTag,
-			historicalReceiverData: b,
+			historicalReceiverData: ne,
 			unappliedProposals: {},
-			groupActiveState: y
+			groupActiveState: te
 		},
 		actionTaken: c,
-		consumed: S
+		consumed: y
 	};
 }
-async function Hh(e, t, n, r, i, a, o, s) {
+async function J_(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await Xf(n, J(t.leafIndex), e, r.hash), [c, l] = await Uh(s, i, J(t.leafIndex), {
+		let s = await nh(n, J(t.leafIndex), e, r.hash), [c, l] = await Y_(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await kf(s, r.hash),
+			treeHash: await Fm(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8628,9 +9341,9 @@ async function Hh(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = pf(n, e.leafNode), c = Gd(s), l = await Xf(t, c, e, r.hash, !0), [u, d] = await Uh(l, i, c, {
+		let [t, s] = ym(n, e.leafNode), c = Qp(s), l = await nh(t, c, e, r.hash, !0), [u, d] = await Y_(l, i, c, {
 			...a,
-			treeHash: await kf(l, r.hash),
+			treeHash: await Fm(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -8640,37 +9353,37 @@ async function Hh(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Uh(e, t, n, r, i, a, o) {
-	let s = await Eh(e, t.privatePath, n, r, i, a, o), c = await Tm(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Em(t.privatePath, await Om(c, t.privatePath.leafIndex, o)), u = c[Jd(X(e.length))];
-	if (u === void 0) throw new A("Could not find secret for root");
+async function Y_(e, t, n, r, i, a, o) {
+	let s = await M_(e, t.privatePath, n, r, i, a, o), c = await jg(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Mg(t.privatePath, await Pg(c, t.privatePath.leafIndex, o)), u = c[tm(X(e.length))];
+	if (u === void 0) throw new N("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
-var Wh = (e) => new Uint8Array(Lh(e));
-function Gh(e, t) {
-	let [n, r] = Rh(e, 0) ?? [];
+var X_ = (e) => new Uint8Array(U_(e));
+function Z_(e, t) {
+	let [n, r] = W_(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function Kh({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function Q_({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function qh(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(qh);
+function $_(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach($_);
 }
-var Jh = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function Yh(e, t, n, r = null) {
+var ev = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function tv(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
-		for (let [n, r] of o) {
-			let i = Jh(e.ratchetTree[Number(n)]);
-			if (i && !b(await Oi(t, r), i)) throw Error("mls: a path secret does not match the public key of its node");
+		for (let [t, n] of o) {
+			let r = ev(e.ratchetTree[Number(t)]);
+			if (r && !x(await Mo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new Xh({
+		return new nv({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -8679,16 +9392,16 @@ async function Yh(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw qh([
+		throw $_([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		qh(o);
+		$_(o);
 	}
 }
-var Xh = class {
+var nv = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -8700,14 +9413,14 @@ var Xh = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...Kh(e.leaf)
+			...Q_(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [ee((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [ie((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Yp(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await tg(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -8718,8 +9431,8 @@ var Xh = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Gh(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await yh({
+			add: { keyPackage: Z_(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await T_({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -8728,28 +9441,28 @@ var Xh = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Wh(r),
-			welcome: i ? Wh({
+			commit: X_(r),
+			welcome: i ? X_({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await Yh(a, this.suite, this.privateKeys)
+			next: await tv(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = Gh(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = Z_(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(n.epoch) !== this.epoch || !b(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(n.epoch) !== this.epoch || !x(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await Bh(this.state, t, Mm, this.suite);
+		let { newState: r } = await K_(this.state, t, Rg, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await Yh(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
-		if (!o || !s || !b(o.credential, s.credential) || !b(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
+		let { leafIndex: i } = n.sender, a = await tv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		if (!o || !s || !x(o.credential, s.credential) || !x(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		qh([
+		$_([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -8759,77 +9472,77 @@ var Xh = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function Zh(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await wu(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function rv(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await jf(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Kh(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Q_(e.leafNode);
 }
-async function Qh(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await Eu({
+async function iv(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await Nf({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [bi],
+		ciphersuites: [xo],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, Kl, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, Qd, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: Wh({
+		keyPackage: X_({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => Yh(await ah(t, r, i, [], e), e, a),
-		join: async (t) => Yh(await rh(Gh(t, "mls_welcome").welcome, r, i, Mm, e), e, a),
-		erase: () => qh(a),
-		renew: () => Qh(e, t, n)
+		createGroup: async (t) => tv(await d_(t, r, i, [], e), e, a),
+		join: async (t) => tv(await l_(Z_(t, "mls_welcome").welcome, r, i, Rg, e), e, a),
+		erase: () => $_(a),
+		renew: () => iv(e, t, n)
 	};
 }
-async function $h() {
-	let e = await Di();
+async function av() {
+	let e = await jo();
 	return {
-		newApplicant: async (t) => Qh(e, await e.signature.keygen(), t),
-		inspect: async (t) => Zh(Gh(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => iv(e, await e.signature.keygen(), t),
+		inspect: async (t) => rv(Z_(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/lib/e2ee/support.ts
-var eg;
-function tg() {
-	return eg ??= ng().catch((e) => (T("e2ee unsupported", String(e)), eg = void 0, null)), eg;
+var ov;
+function sv() {
+	return ov ??= cv().catch((e) => (E("e2ee unsupported", String(e)), ov = void 0, null)), ov;
 }
-async function ng() {
+async function cv() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await $h();
-		return await e.inspect((await e.newApplicant(async () => g("self-test"))).keyPackage), e;
-	})(), jc()]);
+		let e = await av();
+		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
+	})(), Fu()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: Ac
+		createFrames: Pu
 	};
 }
 // src/lib/e2ee/withholding.ts
-function rg(e, t) {
+function lv(e, t) {
 	let n = !1, r, i = () => {
-		let o = e.get().consent.pending.length > 0;
-		o !== n && (n = o, t("withhold", { withheld: o }).catch((e) => {
-			let { code: t, retryAfterMs: o } = a(e);
-			T("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, o || 1e3));
+		let a = e.get().consent.pending.length > 0;
+		a !== n && (n = a, t("withhold", { withheld: a }).catch((e) => {
+			let { code: t, retryAfterMs: a } = u(e);
+			E("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
 		}));
-	}, o = e.subscribe(i);
+	}, a = e.subscribe(i);
 	return () => {
-		o(), clearTimeout(r);
+		a(), clearTimeout(r);
 	};
 }
 // src/lib/filekey.ts
-var ig = (e) => `recording file key ${e}`, ag = 200, og = 6, sg = 2e4, cg = [
+var uv = (e) => `recording file key ${e}`, dv = 200, fv = 6, pv = 2e4, mv = [
 	150,
 	300,
 	1500,
 	3500
-], lg = 6e3, ug = class {
+], hv = 6e3, gv = class {
 	seen = !1;
 	intervalMs = 0;
 	hooks;
@@ -8845,20 +9558,20 @@ var ig = (e) => `recording file key ${e}`, ag = 200, og = 6, sg = 2e4, cg = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((cg[e] ?? Infinity) + 2 * this.openMs, lg);
+		return Math.min((mv[e] ?? Infinity) + 2 * this.openMs, hv);
 	}
 	restart(e) {
-		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > sg && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > pv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
-				T("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, ag * 2 ** this.doublings - ag / 2 + e);
-		}, this.intervalMs + ag / 2));
+				E("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
+			}, dv * 2 ** this.doublings - dv / 2 + e);
+		}, this.intervalMs + dv / 2));
 	}
 	stop() {
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, og), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, fv), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -8867,36 +9580,36 @@ var ig = (e) => `recording file key ${e}`, ag = 200, og = 6, sg = 2e4, cg = [
 			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
 		});
 	}
-}, dg = /* @__PURE__ */ new Map([
-	[$s.takenOver, "replaced"],
-	[$s.violation, "refused"],
-	[$s.removed, "removed"],
-	[$s.expired, "expired"],
-	[$s.goingAway, "expired"]
-]), fg = [Zs, "sotto.keepalive"], pg = 6e3, mg = 15e3, hg = 10, gg = 3, _g = [1500, 3500], vg = 3e3, yg = 2e3, bg = 2e3, xg = 1e3, Sg = [0, 100], Cg = 5e3, wg = 64, Tg = [
+}, _v = /* @__PURE__ */ new Map([
+	[ru.takenOver, "replaced"],
+	[ru.violation, "refused"],
+	[ru.removed, "removed"],
+	[ru.expired, "expired"],
+	[ru.goingAway, "expired"]
+]), vv = [tu, "sotto.keepalive"], yv = 6e3, bv = 15e3, xv = 10, Sv = 3, Cv = [1500, 3500], wv = 3e3, Tv = 2e3, Ev = 2e3, Dv = 1e3, Ov = [0, 100], kv = 5e3, Av = 64, jv = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], Eg = /* @__PURE__ */ new Set([
+], Mv = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), Dg = [1012, $s.moved];
-function Og(e, t) {
-	let n = Tg[Math.min(e, Tg.length - 1)] ?? 0;
+]), Nv = [1012, ru.moved];
+function Pv(e, t) {
+	let n = jv[Math.min(e, jv.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function kg(e, t) {
-	let n = Sg[e];
-	return n === void 0 ? Og(e - Sg.length, t) : Math.round(n * (.5 + t()));
+function Fv(e, t) {
+	let n = Ov[e];
+	return n === void 0 ? Pv(e - Ov.length, t) : Math.round(n * (.5 + t()));
 }
-function Ag(e) {
-	return e.retryAfterMs > 0 || Eg.has(e.code);
+function Iv(e) {
+	return e.retryAfterMs > 0 || Mv.has(e.code);
 }
-var jg = class {
+var Lv = class {
 	url;
 	handler;
 	random;
@@ -8921,19 +9634,19 @@ var jg = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new ug({
-		open: () => new WebSocket(this.url, fg),
+	keepalive = new gv({
+		open: () => new WebSocket(this.url, vv),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
 		this.url = e, this.handler = t, this.random = n;
 	}
-	join(e, t = pg) {
+	join(e, t = yv) {
 		return new Promise((n, r) => {
 			this.state = "joining";
-			let a = (e) => {
+			let i = (e) => {
 				r(e), this.close();
-			}, o = this.nextId++, s = {
+			}, a = this.nextId++, o = {
 				body: {
 					...e,
 					type: "join",
@@ -8945,48 +9658,48 @@ var jg = class {
 					try {
 						this.handler.joined(t);
 					} catch (e) {
-						return r(e instanceof i ? e : new i("media", String(e))), this.leave();
+						return r(e instanceof l ? e : new l("media", String(e))), this.leave();
 					}
 					n(t);
 				},
-				reject: a
+				reject: i
 			};
-			this.pending.set(o, s), this.connect(t, {
-				opened: () => this.send(o, s),
-				failed: (e) => a(new i("network", "", Dg.includes(e) ? 100 : 0))
+			this.pending.set(a, o), this.connect(t, {
+				opened: () => this.send(a, o),
+				failed: (e) => i(new l("network", "", Nv.includes(e) ? 100 : 0))
 			});
 		});
 	}
 	request(e, t) {
 		return new Promise((n, r) => {
 			if (this.state !== "open" && this.state !== "resuming") {
-				r(new i("session_gone"));
+				r(new l("session_gone"));
 				return;
 			}
-			if (this.pending.size >= wg) {
-				r(new i("rate_limited"));
+			if (this.pending.size >= Av) {
+				r(new l("rate_limited"));
 				return;
 			}
-			let a = {
+			let i = {
 				body: {
 					...t,
 					type: e
 				},
 				resolve: n,
 				reject: r
-			}, o = this.nextId++;
-			this.pending.set(o, a), this.state === "open" && this.send(o, a), this.hurry(), this.watchRequests();
+			}, a = this.nextId++;
+			this.pending.set(a, i), this.state === "open" && this.send(a, i), this.hurry(), this.watchRequests();
 		});
 	}
 	nudge() {
 		if (this.awaitingTurn) return this.hurry();
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(vg);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe();
 	}
-	probe(e) {
+	probe(e = wv) {
 		this.ping(Math.min(this.extendTimeout(e) * 2 ** this.failedProbes, this.heartbeatMs));
 	}
 	extendTimeout(e) {
-		return Math.max(e, Math.min(hg * this.roundTripMs, mg));
+		return Math.max(e, Math.min(xv * this.roundTripMs, bv));
 	}
 	get heartbeatMs() {
 		return this.seat?.heartbeatMs || 1e4;
@@ -9002,7 +9715,7 @@ var jg = class {
 	}
 	close() {
 		this.state = "closed", this.detach(1e3), clearTimeout(this.retryTimer), clearTimeout(this.overdueTimer);
-		let e = new i("session_gone"), t = [...this.pending.values()];
+		let e = new l("session_gone"), t = [...this.pending.values()];
 		this.pending.clear();
 		for (let n of t) n.reject(e);
 	}
@@ -9010,34 +9723,34 @@ var jg = class {
 		n || this.detach(1e3);
 		let r;
 		try {
-			r = n ?? new WebSocket(this.url, fg);
+			r = n ?? new WebSocket(this.url, vv);
 		} catch {
 			t.failed(0);
 			return;
 		}
 		this.socket = r;
 		let i = (e, n) => {
-			T("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
+			E("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
 		}, a = (e) => {
 			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
 				this.timeouts++, i("timeout", 0);
 			}, e);
 		}, o = () => {
-			a(this.state === "joining" ? mg : this.extendTimeout(pg)), t.opened(r);
+			a(this.state === "joining" ? bv : this.extendTimeout(yv)), t.opened(r);
 		};
 		if (r.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === r && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Cg) * this.random()) : i(t, 0);
+			t === "" ? this.socket === r && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, kv) * this.random()) : i(t, 0);
 		}, r.onclose = (e) => i("closed", e.code), n) return o();
 		let s = Date.now();
 		r.onopen = () => {
-			this.keepalive.addOpenTime(Date.now() - s), this.roundTripMs = (Date.now() - s) / gg, o();
+			this.keepalive.addOpenTime(Date.now() - s), this.roundTripMs = (Date.now() - s) / Sv, o();
 		}, a(e);
 	}
 	getResumeOpenTimeout() {
-		if (!this.keepalive.seen) return this.extendTimeout(_g[this.timeouts] ?? pg);
+		if (!this.keepalive.seen) return this.extendTimeout(Cv[this.timeouts] ?? yv);
 		let e = this.keepalive.getOpenTimeout(this.timeouts);
-		return this.timeouts < Sg.length ? e : this.extendTimeout(e);
+		return this.timeouts < Ov.length ? e : this.extendTimeout(e);
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -9055,11 +9768,11 @@ var jg = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = dg.get(e);
+		let n = _v.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > xg && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Dv && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Cg) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, kv) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9067,7 +9780,7 @@ var jg = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, kg(this.attempt++, this.random));
+		let n = Math.max(e, Fv(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -9079,12 +9792,12 @@ var jg = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), this.resumedAt = Date.now(), T("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), this.resumedAt = Date.now(), E("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						T("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, Sg.length)), Ag(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						E("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, Ov.length)), Iv(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9096,7 +9809,7 @@ var jg = class {
 				}));
 			},
 			failed: (e) => {
-				let t = dg.get(e);
+				let t = _v.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -9118,7 +9831,7 @@ var jg = class {
 		if (n) {
 			if (this.pending.delete(e), t.type === "error") {
 				let e = t.error;
-				n.reject(new i(e?.code ?? "internal", e?.message, e?.retryAfterMs ?? 0));
+				n.reject(new l(e?.code ?? "internal", e?.message, e?.retryAfterMs ?? 0));
 			} else n.resolve(t);
 		}
 	}
@@ -9135,8 +9848,8 @@ var jg = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(bg), this.watchRequests();
-		}, yg));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Ev), this.watchRequests();
+		}, Tv));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9164,7 +9877,7 @@ var jg = class {
 		};
 		a();
 	}
-}, Mg = 1e4, Ng = 4e3, Pg = 100, Fg = class {
+}, Rv = 1e4, zv = 4e3, Bv = 100, Vv = class {
 	url;
 	name;
 	hooks;
@@ -9196,17 +9909,17 @@ var jg = class {
 		this.end("");
 	}
 	leave() {
-		this.end(new i("interrupted"));
+		this.end(new l("interrupted"));
 	}
 	async knock() {
 		let e;
 		try {
 			e = await this.hooks.token();
 		} catch (e) {
-			return this.again(a(e));
+			return this.again(u(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Zs);
+		let t = new WebSocket(this.url, tu);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -9217,37 +9930,37 @@ var jg = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Math.min(Ng * 2 ** this.tries, mg)), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new l("network")), this.openTimer = setTimeout(() => this.again(new l("network")), Math.min(zv * 2 ** this.tries, bv)), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
-			if (!this.heard) return this.again(new i("network"));
+			if (!this.heard) return this.again(new l("network"));
 			this.heard = !1, e.readyState === WebSocket.OPEN && e.send(JSON.stringify({
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Mg);
+		}, Rv);
 	}
 	receive(e) {
-		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (T("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
+		if (this.heard = !0, e.type === "error") return this.again(new l(e.error.code, e.error.message, e.error.retryAfterMs));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (E("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new l(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Ag(e) || this.tries >= Pg) return this.end(e);
-			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, kg(this.tries++, Math.random)));
+			if (!Iv(e) || this.tries >= Bv) return this.end(e);
+			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Fv(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
-		this.ended || (this.ended = !0, this.drop(), e instanceof i ? this.settle.reject(e) : this.settle.resolve(e));
+		this.ended || (this.ended = !0, this.drop(), e instanceof l ? this.settle.reject(e) : this.settle.resolve(e));
 	}
 	drop() {
 		clearTimeout(this.openTimer), clearTimeout(this.timer);
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Ig = 1e3, Lg = class {
+}, Hv = 1e3, Uv = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -9276,38 +9989,38 @@ var jg = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Ig));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Hv));
 		}
 	}
 	update(e) {
 		if (!e || this.stopped.signal.aborted) return;
 		let t = this.current;
-		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (T("server address changed", this.current), this.moved());
+		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (E("server address changed", this.current), this.moved());
 	}
-}, Rg = 2e3, zg = 1e5, Bg = .3, Vg = 3, Hg = 30, Ug = 150, Wg = 1e4, Gg = class {
+}, Wv = 2e3, Gv = 1e5, Kv = .3, qv = 3, Jv = 30, Yv = 150, Xv = 1e4, Zv = class {
 	congested = 0;
-	hold = Hg;
+	hold = Jv;
 	remaining = 0;
 	get maxBitrate() {
-		return this.remaining > 0 ? Wg : void 0;
+		return this.remaining > 0 ? Xv : void 0;
 	}
 	update({ availableOutgoingBitrate: e = Infinity, currentRoundTripTime: t = 0 }) {
-		this.remaining > 0 ? this.remaining = e > 2 * zg ? 0 : this.remaining - 1 : (this.congested = e < zg && t > Bg ? this.congested + 1 : 0, this.congested < Vg || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, Ug)));
+		this.remaining > 0 ? this.remaining = e > 2 * Gv ? 0 : this.remaining - 1 : (this.congested = e < Gv && t > Kv ? this.congested + 1 : 0, this.congested < qv || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, Yv)));
 	}
 	async watch(e, t, n) {
 		for (; e.signalingState !== "closed";) {
 			let e = this.maxBitrate, r = [...(await t()?.getStats().catch(() => void 0))?.values() ?? []].find((e) => e.availableOutgoingBitrate !== void 0);
-			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, Rg));
+			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, Wv));
 		}
 	}
-}, Kg = class {
+}, Qv = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
 	sections = /* @__PURE__ */ new Map();
 	wanted = /* @__PURE__ */ new Map();
 	serverAddress;
-	audioLimit = new Gg();
+	audioLimit = new Zv();
 	chain = Promise.resolve();
 	end = () => {};
 	ended = new Promise((e) => {
@@ -9318,11 +10031,11 @@ var jg = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && kc
-		}), this.serverAddress = new Lg(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.pc.oniceconnectionstatechange = () => {
-			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), T("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+			...t.frames && Nu
+		}), this.serverAddress = new Uv(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.pc.oniceconnectionstatechange = () => {
+			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), E("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
-			T("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
+			E("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
 		};
 	}
 	async answer(e) {
@@ -9376,7 +10089,7 @@ var jg = class {
 				iceServers: e
 			});
 		} catch (e) {
-			T("setConfiguration refused", String(e));
+			E("setConfiguration refused", String(e));
 		}
 	}
 	transceiver(e) {
@@ -9388,7 +10101,7 @@ var jg = class {
 	}
 	async limitAudio() {
 		let e = this.sender("microphone"), t = e?.getParameters(), n = t?.encodings?.[0], { maxBitrate: r } = this.audioLimit;
-		e && t && n && n.maxBitrate !== r && (T("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => T("setParameters refused", String(e))));
+		e && t && n && n.maxBitrate !== r && (E("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => E("setParameters refused", String(e))));
 	}
 	async tune(e) {
 		let t = this.sender(e);
@@ -9396,25 +10109,25 @@ var jg = class {
 		if (!t || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = We(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = et(e, r.length, {
 			width: i,
 			height: a
 		}, o);
-		for (let e of s) e.maxBitrate = Math.min(e.maxBitrate, (t.track && Be.get(t.track)) ?? Infinity);
+		for (let e of s) e.maxBitrate = Math.min(e.maxBitrate, (t.track && Xe.get(t.track)) ?? Infinity);
 		r.forEach((e, t) => Object.assign(e, s[t]));
 		let c = this.hooks.modeFor(e);
 		c && r.length === 1 && Object.assign(r[0], { scalabilityMode: c }), e === "screen" && (n.degradationPreference = "maintain-resolution");
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			T("setParameters refused", String(e));
+			E("setParameters refused", String(e));
 		}
 	}
 	after(e) {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, qg = 12e3, Jg = 5e3, Yg = 6, Xg = class {
+}, $v = 12e3, ey = 5e3, ty = 6, ny = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -9428,7 +10141,7 @@ var jg = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(qg);
+				this.wasConnected || this.later($v);
 				break;
 			case "connected":
 			case "completed":
@@ -9451,26 +10164,26 @@ var jg = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, T("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Jg);
+		this.asking || this.stopped || (this.asking = !0, E("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
+			this.asking = !1, this.connected || this.later(ey);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Yg ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > ty ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Zg = {
+}, ry = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Qg = 200, $g = 1e3, e_ = 16;
-function t_(e, t) {
+}, iy = 200, ay = 1e3, oy = 16;
+function sy(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Zg);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? ry);
 	return n;
 }
-var n_ = class {
+var cy = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -9486,7 +10199,7 @@ var n_ = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Qg - performance.now() : Qg);
+		this.schedule(n ? this.sentAt + iy - performance.now() : iy);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -9494,7 +10207,7 @@ var n_ = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = r_(t, n), i = this.told.get(t);
+			let r = ly(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -9506,21 +10219,21 @@ var n_ = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Qs.tracksPerRequest) {
-			let n = e.slice(t, t + Qs.tracksPerRequest);
+		for (let t = 0; t < e.length; t += nu.tracksPerRequest) {
+			let n = e.slice(t, t + nu.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
-			this.send(n).catch((e) => this.failed(n, a(e)));
+			this.send(n).catch((e) => this.failed(n, u(e)));
 		}
 	}
 	failed(e, t) {
-		if (T("view failed", t.code), t.code !== "session_gone") {
+		if (E("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || $g);
+			this.schedule(t.retryAfterMs || ay);
 		}
 	}
 };
-function r_(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / e_) * e_, Qs.viewPixels), a = {
+function ly(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / oy) * oy, nu.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -9528,7 +10241,7 @@ function r_(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var i_ = {
+var uy = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -9537,7 +10250,7 @@ var i_ = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, a_ = 1, o_ = 4e3, s_ = 3e5, c_ = 3, l_ = /* @__PURE__ */ new Set([
+}, dy = 1, fy = 4e3, py = 3e5, my = 3, hy = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -9551,11 +10264,11 @@ var i_ = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), u_ = 6, d_ = 2, f_ = 5e3, p_ = 1500, m_ = 500, h_ = (e) => new Promise((t) => setTimeout(t, e)), g_ = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", __ = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), gy = 6, _y = 2, vy = 5e3, yy = 1500, by = 500, xy = (e) => new Promise((t) => setTimeout(t, e)), Sy = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Cy = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), v_ = ({ message: e }) => e.includes("database is unavailable"), y_ = class {
+].includes(e), wy = ({ message: e }) => e.includes("database is unavailable"), Ty = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	store;
@@ -9585,7 +10298,7 @@ var i_ = {
 	accountRejoin = -1;
 	stay = 0;
 	constructor(e, t, n, r, i) {
-		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new kt(e, r.asksConsent);
+		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new zt(e, r.asksConsent);
 	}
 	get peer() {
 		return this.peerNow;
@@ -9595,20 +10308,20 @@ var i_ = {
 	}
 	async enter(e = !1) {
 		let t = this.stay, { room: n } = this.store.get();
-		for (let r = this.entry.pass(n), o = 0, s = 0;;) {
+		for (let r = this.entry.pass(n), i = 0, a = 0;;) {
 			let n = Date.now();
 			try {
-				return await this.openSession(r, s > 0 ? mg : void 0);
-			} catch (c) {
-				if (t !== this.stay) throw new i("interrupted");
-				let l = a(c);
-				if (l.code === "lobby") r = await this.knock();
-				else if (g_(l) && o++ < u_) await h_(Math.max(l.retryAfterMs, kg(o, Math.random)));
-				else if (e && __(l)) await this.countDown(l);
-				else if (l.code === "network" && Date.now() - n > f_ && s++ < d_) T("join timed out");
-				else throw c;
+				return await this.openSession(r, a > 0 ? bv : void 0);
+			} catch (o) {
+				if (t !== this.stay) throw new l("interrupted");
+				let s = u(o);
+				if (s.code === "lobby") r = await this.knock();
+				else if (Sy(s) && i++ < gy) await xy(Math.max(s.retryAfterMs, Fv(i, Math.random)));
+				else if (e && Cy(s)) await this.countDown(s);
+				else if (s.code === "network" && Date.now() - n > vy && a++ < _y) E("join timed out");
+				else throw o;
 			}
-			if (t !== this.stay) throw new i("interrupted");
+			if (t !== this.stay) throw new l("interrupted");
 		}
 	}
 	async countDown(e) {
@@ -9616,17 +10329,17 @@ var i_ = {
 		for (let r = n - Date.now(); r > 0 && t === this.stay; r = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(r / 1e3),
-			awaitsDatabase: v_(e)
-		}), await h_(r % 1e3 || 1e3);
+			awaitsDatabase: wy(e)
+		}), await xy(r % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Fg(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Vv(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? a_ : void 0,
+			e2ee: this.encrypts ? dy : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -9648,36 +10361,36 @@ var i_ = {
 		this.acceptsFallback = !0, this.sendConsent.setAgreedAtJoin(!0), this.lobby?.skip();
 	}
 	async openSession(e, t) {
-		let n = this.stay, { room: r, name: o } = this.store.get(), s = await this.entry.token(r, o);
-		n === this.accountRejoin && n === this.stay && this.hooks.isRevoked?.() && this.over("removed", "signed-out"), n === this.stay && this.publishing.applyToken(s);
-		let [c, l] = await Promise.all([this.publishing.publications(), tg()]);
-		if (n !== this.stay) throw new i("interrupted");
-		if (!l && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let u = (e) => this.signaling === d && this.event(e), d = new jg(this.entry.socket, {
-			joined: (e) => this.joined(d, e, c, l),
-			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, u),
+		let n = this.stay, { room: r, name: i } = this.store.get(), a = await this.entry.token(r, i);
+		n === this.accountRejoin && n === this.stay && this.hooks.isRevoked?.() && this.over("removed", "signed-out"), n === this.stay && this.publishing.applyToken(a);
+		let [o, s] = await Promise.all([this.publishing.publications(), sv()]);
+		if (n !== this.stay) throw new l("interrupted");
+		if (!s && this.store.get().encryption.pin) throw new l("e2ee_unsupported");
+		let c = (e) => this.signaling === d && this.event(e), d = new Lv(this.entry.socket, {
+			joined: (e) => this.joined(d, e, o, s),
+			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, c),
 			status: (e) => this.signaling === d && this.status(e),
 			lost: (e) => this.signaling === d && this.lost(e)
 		});
-		this.signaling = d, this.encrypts = !!l, await d.join({
-			token: s,
-			name: o,
-			publish: c,
+		this.signaling = d, this.encrypts = !!s, await d.join({
+			token: a,
+			name: i,
+			publish: o,
 			data: this.entry.data,
 			...this.acceptsFallback && { unencrypted: !0 },
 			client: this.entry.client,
 			callMember: this.entry.findCallMember?.(),
 			...e && { pass: e },
-			...l && {
-				e2ee: a_,
+			...s && {
+				e2ee: dy,
 				features: [
-					...dt,
+					...xt,
 					"call-resumption",
 					"viewers-2"
 				]
 			}
 		}, t).catch((e) => {
-			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
+			throw u(e).problem === "e2ee_required" ? new l("e2ee_unsupported", u(e).message) : e;
 		});
 	}
 	leave() {
@@ -9688,16 +10401,16 @@ var i_ = {
 	}
 	async ask(e, t) {
 		let n = this.encryption?.text ?? this.plain;
-		if (!n) throw new i("session_gone");
-		let r = this.encryption?.telephones, [a, o] = it({
+		if (!n) throw new l("session_gone");
+		let r = this.encryption?.telephones, [i, a] = mt({
 			type: e,
 			...t
 		}, this.store.get().knocks);
-		for (let [e, t] of a) r?.grant(e, performance.now(), o, t);
+		for (let [e, t] of i) r?.grant(e, performance.now(), a, t);
 		try {
 			return await n.request(e, t);
 		} catch (e) {
-			for (let [e] of a) r?.cancel(e);
+			for (let [e] of i) r?.cancel(e);
 			throw e;
 		}
 	}
@@ -9708,26 +10421,26 @@ var i_ = {
 		e ? this.encryption?.streaming.grant(performance.now()) : this.encryption?.streaming.cancel();
 	}
 	async sealForConnector(e, t, n) {
-		if (!this.encryption) throw new i("e2ee_no_key");
+		if (!this.encryption) throw new l("e2ee_no_key");
 		return this.encryption.connectors.seal(e, t, n);
 	}
 	get viewerLinks() {
-		if (!this.encryption) throw new i("viewer_link_unencrypted");
+		if (!this.encryption) throw new l("viewer_link_unencrypted");
 		return this.encryption.viewerLinks;
 	}
 	async exportKey(e) {
-		if (!this.encryption) throw new i("e2ee_no_key");
+		if (!this.encryption) throw new l("e2ee_no_key");
 		return this.encryption.exportKey(e);
 	}
 	async admit(e, t) {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + Qs.tracksPerRequest),
+				knocks: i.slice(a, a + nu.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += Qs.tracksPerRequest) < i.length);
+		while ((a += nu.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -9751,7 +10464,7 @@ var i_ = {
 		await this.ask("chat", {
 			text: e,
 			everywhere: t,
-			archivable: at(this.store.get())
+			archivable: ht(this.store.get())
 		});
 	}
 	async editLine(e, t) {
@@ -9791,12 +10504,12 @@ var i_ = {
 		return n && t?.cancel(), n;
 	}
 	async sendFileKey(e, t, n) {
-		if (!this.encryption) throw new i("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, ig(t), n);
+		if (!this.encryption) throw new l("e2ee_no_key");
+		let r = await this.encryption.connectors.seal(e, uv(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
-			sealed: x(r)
+			sealed: S(r)
 		});
 	}
 	async stopRecording() {
@@ -9808,6 +10521,9 @@ var i_ = {
 	showing(e) {
 		this.sizes = e, this.show();
 	}
+	checkConnection() {
+		this.signaling?.probe();
+	}
 	networkChanged() {
 		this.signaling?.nudge(), this.recovery?.networkChanged();
 	}
@@ -9815,46 +10531,46 @@ var i_ = {
 		this.signaling?.drop();
 	}
 	need() {
-		if (!this.signaling) throw new i("session_gone");
+		if (!this.signaling) throw new l("session_gone");
 		return this.signaling;
 	}
 	joined(e, t, n, r) {
 		if (this.signaling !== e) return;
-		let a = t.encryption;
-		if (Pt(a ? It(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		T("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new n_((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Xg({
+		let i = t.encryption;
+		if (Wt(i ? Kt(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
+		E("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new cy((t) => e.request("view", { views: t })), this.inVain++;
+		let a = new ny({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < c_ ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < my ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
-				e === "connected" && ["new", "connecting"].includes(l.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
+				e === "connected" && ["new", "connecting"].includes(c.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
 					type: "media",
 					media: e
 				}));
 			}
 		});
-		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let s = this.encryption ? null : new wt(this.sendConsent, (t, n) => e.request(t, n)), c = (e) => !s || s.maySend ? e : null, l = new Kg(t.iceServers, {
+		this.encryption = r && i ? this.encrypt(e, r, t) : null;
+		let o = this.encryption ? null : new Pt(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new Qv(t.iceServers, {
 			frames: this.encryption?.frames,
-			trackFor: (e) => c(this.publishing.trackFor(e)),
+			trackFor: (e) => s(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
-			changed: () => this.receiversChanged(l),
-			iceState: (e) => this.peerNow === l && o.ice(e),
-			serverMoved: () => e.probe(m_),
-			failed: () => o.server("failed")
+			changed: () => this.receiversChanged(c),
+			iceState: (e) => this.peerNow === c && a.ice(e),
+			serverMoved: () => e.probe(by),
+			failed: () => a.server("failed")
 		});
-		this.recovery = o, this.peerNow = l, this.plain = s, this.stopReporting = rg(this.store, (t, n) => e.request(t, n));
+		this.recovery = a, this.peerNow = c, this.plain = o, this.stopReporting = lv(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
 		this.store.dispatch({
 			type: "joined",
 			reply: t
-		}), this.encryption && a ? this.encryption.start(a) : this.store.dispatch({
+		}), this.encryption && i ? this.encryption.start(i) : this.store.dispatch({
 			type: "encryption",
-			update: Gt(a)
-		}), s?.start(a ? "client" : "policy", (e) => l.setTrack(e, c(this.publishing.trackFor(e)))), this.publishing.attach({
-			setTrack: (e, t) => l.setTrack(e, c(t)),
+			update: tn(i)
+		}), o?.start(i ? "client" : "policy", (e) => c.setTrack(e, s(this.publishing.trackFor(e)))), this.publishing.attach({
+			setTrack: (e, t) => c.setTrack(e, s(t)),
 			mute: (t, n) => e.request("mute", {
 				track: t,
 				muted: n
@@ -9866,7 +10582,7 @@ var i_ = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new Cc(t, this.store, n, {
+		return new Du(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -9874,7 +10590,7 @@ var i_ = {
 			entered: this.entry.observeEpochs?.(),
 			unencryptable: (e) => this.publishing.stopUnencryptable(e),
 			failed: (t) => {
-				T("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				E("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			}
 		});
 	}
@@ -9890,23 +10606,23 @@ var i_ = {
 				this.counts.offers++, this.answer(e);
 				return;
 			case "media":
-				T("media", e.state), this.recovery?.server(e.state);
+				E("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				T("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				E("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				bn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				jn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && bn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && jn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -9920,11 +10636,11 @@ var i_ = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), o_);
+				}), fy);
 				return;
 			}
 			case "moved":
-				T("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.playSound();
+				E("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.playSound();
 				break;
 			case "role":
 				this.entry.keep(t.room, e.pass), e.role === t.role ? this.hooks.linksReset?.() : this.hooks.role(e.role);
@@ -9948,10 +10664,10 @@ var i_ = {
 		this.subscribe();
 	}
 	readHistory(e) {
-		Le(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
+		qe(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => T("no history", a(e).code));
+		}), (e) => E("no history", u(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -9960,38 +10676,38 @@ var i_ = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			T("offer", e.number);
+			E("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), T("answered", e.number);
+				}), E("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
-				let n = a(e);
-				T("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				let n = u(e);
+				E("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
 	show() {
-		this.views?.show(t_(this.store.get(), this.sizes));
+		this.views?.show(sy(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
 			let e = this.signaling;
 			if (!e || this.encryption?.started === !1) return;
-			let t = new Set((this.entry.selectTracks ?? Sn)(this.store.get()));
+			let t = new Set((this.entry.selectTracks ?? Nn)(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Qs.tracksPerRequest) {
-				let r = n.slice(t, t + Qs.tracksPerRequest);
+			for (let t = 0; t < n.length; t += nu.tracksPerRequest) {
+				let r = n.slice(t, t + nu.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
-					if (T("subscribe failed", a(t).code), this.signaling !== e) return;
+					if (E("subscribe failed", u(t).code), this.signaling !== e) return;
 					for (let e of r) this.subscribed.delete(e);
-					let { code: n, retryAfterMs: i } = a(t);
+					let { code: n, retryAfterMs: i } = u(t);
 					(n === "rate_limited" || n === "internal") && setTimeout(() => this.subscribe(), i || 1e3);
 				});
 			}
@@ -10012,13 +10728,13 @@ var i_ = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), p_) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), yy) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
 	}
 	lost(e) {
-		switch (T("session lost", e), e) {
+		switch (E("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -10032,30 +10748,30 @@ var i_ = {
 		}
 	}
 	async rejoin(e) {
-		let t = ++this.stay, { link: n, media: r, people: i, me: o } = this.store.get();
-		i.some((e) => e.id === o && e.domain) && (this.accountRejoin = t), n === "closing" ? this.signaling?.close() : this.signaling?.leave(), this.tearDown(), n !== "closing" && this.store.dispatch({
+		let t = ++this.stay, { link: n, media: r, people: i, me: a } = this.store.get();
+		i.some((e) => e.id === a && e.domain) && (this.accountRejoin = t), n === "closing" ? this.signaling?.close() : this.signaling?.leave(), this.tearDown(), n !== "closing" && this.store.dispatch({
 			type: "link",
 			link: "rejoining"
 		}), r !== "blocked" && this.store.dispatch({
 			type: "media",
 			media: "connecting"
 		});
-		let s = Date.now() + s_;
-		await h_(e);
+		let o = Date.now() + py;
+		await xy(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
-				await this.enter(), this.counts.rejoins++, i.some((e) => e.id === o && e.hand) && this.raiseHand(!0).catch(() => void 0), r !== "blocked" && this.hooks.back();
+				await this.enter(), this.counts.rejoins++, i.some((e) => e.id === a && e.hand) && this.raiseHand(!0).catch(() => void 0), r !== "blocked" && this.hooks.back();
 				return;
 			} catch (n) {
 				if (t !== this.stay) return;
-				let r = a(n);
-				if (T("rejoin failed", r.code), r.code === "room_closed") return this.over("ended");
-				if (l_.has(r.code) || r.problem === "application_token" || Date.now() > s) return this.over("failed", r.problem);
-				v_(r) && this.store.dispatch({
+				let r = u(n);
+				if (E("rejoin failed", r.code), r.code === "room_closed") return this.over("ended");
+				if (hy.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
+				wy(r) && this.store.dispatch({
 					type: "link",
 					link: "rejoining"
-				}), __(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await h_(Math.max(r.retryAfterMs, Og(e, Math.random)));
+				}), Cy(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await xy(Math.max(r.retryAfterMs, Pv(e, Math.random)));
 			}
 		}
 	}
@@ -10075,12 +10791,12 @@ var i_ = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, b_ = {
+}, Ey = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function x_(e, t) {
-	for (let n of (t && b_[e]) ?? []) {
+async function Dy(e, t) {
+	for (let n of (t && Ey[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -10100,8 +10816,19 @@ async function x_(e, t) {
 	}
 	return "";
 }
+// src/lib/pageevents.ts
+function Oy(e) {
+	for (let t of [
+		"click",
+		"touchend",
+		"keydown"
+	]) globalThis.addEventListener?.(t, e, { capture: !0 });
+}
+function ky(e, t) {
+	globalThis.document?.addEventListener("visibilitychange", () => document.hidden || e(), { signal: t });
+}
 // src/lib/store.ts
-function S_(e, t) {
+function Ay(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10123,7 +10850,7 @@ function S_(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var C_ = class {
+var jy = class {
 	video;
 	live;
 	shown = "";
@@ -10132,20 +10859,20 @@ var C_ = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), T_(this.video, null), !n)) return;
-		T_(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), Ny(this.video, null), !n)) return;
+		Ny(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function w_(e, { mode: t }) {
+function My(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function T_(e, t) {
+function Ny(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var E_ = class {
+var Py = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10223,7 +10950,7 @@ var E_ = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = D_(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Fy(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10236,7 +10963,7 @@ var E_ = class {
 		this.changed(e);
 	}
 };
-function D_({ video: e, width: t, height: n }) {
+function Fy({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10247,25 +10974,25 @@ function D_({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var O_ = {
+var Iy = {
 	meeting: !1,
 	call: !1
-}, k_ = !1, A_ = null, j_ = !1;
-function M_(e, t = "meeting") {
-	O_[t] !== e && (O_[t] = e, k_ = O_.meeting || O_.call, N_());
+}, Ly = !1, Ry = null, zy = !1;
+function By(e, t = "meeting") {
+	Iy[t] !== e && (Iy[t] = e, Ly = Iy.meeting || Iy.call, Vy());
 }
-async function N_() {
-	j_ || (k_ ? A_ || document.hidden || !("wakeLock" in navigator) || (j_ = !0, A_ = await navigator.wakeLock.request("screen").catch(() => null), j_ = !1, A_?.addEventListener("release", () => {
-		A_ = null;
-	}), k_ || await N_()) : (await A_?.release().catch(() => void 0), A_ = null));
+async function Vy() {
+	zy || (Ly ? Ry || document.hidden || !("wakeLock" in navigator) || (zy = !0, Ry = await navigator.wakeLock.request("screen").catch(() => null), zy = !1, Ry?.addEventListener("release", () => {
+		Ry = null;
+	}), Ly || await Vy()) : (await Ry?.release().catch(() => void 0), Ry = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void N_());
+globalThis.document?.addEventListener("visibilitychange", () => void Vy());
 // src/lib/captions/passages.ts
-var P_ = 330;
-function F_(e) {
-	return (ht(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
+var Hy = 330;
+function Uy(e) {
+	return (Tt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var I_ = class {
+var Wy = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -10276,7 +11003,7 @@ var I_ = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = F_(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = Uy(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -10288,7 +11015,7 @@ var I_ = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), P_) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), Hy) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -10300,24 +11027,24 @@ var I_ = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function L_() {
+function Gy() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function R_(e) {
-	return await L_()?.available({
+async function Ky(e) {
+	return await Gy()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function z_(e) {
-	return await L_()?.install({
+async function qy(e) {
+	return await Gy()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function B_(e, t, n, r) {
-	let i = L_();
+function Jy(e, t, n, r) {
+	let i = Gy();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -10342,16 +11069,16 @@ function B_(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var V_ = 500, H_ = 3, U_ = 20, W_ = 6e4, G_ = /* @__PURE__ */ new Set([
+var Yy = 500, Xy = 3, Zy = 20, Qy = 6e4, $y = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), K_ = (e) => new Promise((t) => setTimeout(t, e)), q_ = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function J_({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), eb = (e) => new Promise((t) => setTimeout(t, e)), tb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function nb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var Y_ = class {
+var rb = class {
 	context;
 	language;
 	onFailure;
@@ -10363,8 +11090,8 @@ var Y_ = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, R_(t).then((t) => {
-			t !== "available" && this.fail(new i("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
+		this.context = e, this.language = t, this.onFailure = n, Ky(t).then((t) => {
+			t !== "available" && this.fail(new l("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
 	stop() {
@@ -10376,8 +11103,8 @@ var Y_ = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		q_(e) && t !== this.announcement.sender && this.announce(t);
-		let n = q_(e) && this.announcement.isAccepted && J_(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		tb(e) && t !== this.announcement.sender && this.announce(t);
+		let n = tb(e) && this.announcement.isAccepted && nb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -10392,32 +11119,32 @@ var Y_ = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && q_(this.context.store.get()) && this.fail(a(e));
+			this.announcement === t && tb(this.context.store.get()) && this.fail(u(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new I_((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new Wy((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let a = K_(V_ << r), o = await B_(e, this.language, n, (e, n) => {
+			let i = eb(Yy << r), a = await Jy(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = o ? r + 1 : 0, r === H_) return this.fail(new i("speech_failed", o));
-			await a;
+			if (t.finish(), r = a ? r + 1 : 0, r === Xy) return this.fail(new l("speech_failed", a));
+			await i;
 		}
 	}
 	sendCaption(e, t) {
-		let { store: n, room: r } = this.context, o = performance.now(), s = 0;
+		let { store: n, room: r } = this.context, i = performance.now(), a = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - o < W_ : s++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < Qy : a++ === 0);
 		}, async () => {
-			if (!this.announcement.isAccepted) throw new i("unavailable");
-			let t = e.ageMs + Math.round(performance.now() - o);
+			if (!this.announcement.isAccepted) throw new l("unavailable");
+			let t = e.ageMs + Math.round(performance.now() - i);
 			await r.ask("caption", {
 				...e,
 				ageMs: t,
@@ -10425,7 +11152,7 @@ var Y_ = class {
 				language: this.language
 			});
 		}).catch((e) => {
-			T("caption dropped", a(e).code), a(e).code === "forbidden" && this.fail(a(e));
+			E("caption dropped", u(e).code), u(e).code === "forbidden" && this.fail(u(e));
 		});
 	}
 	async repeatRequest(e, t) {
@@ -10433,12 +11160,12 @@ var Y_ = class {
 			await t();
 			return;
 		} catch (e) {
-			let { code: t, retryAfterMs: r } = a(e);
-			if (n === U_ || !G_.has(t)) throw e;
-			await K_(Math.max(r, n * 1e3));
+			let { code: t, retryAfterMs: r } = u(e);
+			if (n === Zy || !$y.has(t)) throw e;
+			await eb(Math.max(r, n * 1e3));
 		}
 	}
-}, X_ = class {
+}, ib = class {
 	context;
 	own = null;
 	stops = 0;
@@ -10454,47 +11181,47 @@ var Y_ = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await R_(e) !== "available" && !await z_(e)) throw new i("speech_unavailable");
-		n === this.stops && (this.own = new Y_(this.context, e, t));
+		if (await Ky(e) !== "available" && !await qy(e)) throw new l("speech_unavailable");
+		n === this.stops && (this.own = new rb(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, Z_ = "sotto data 1", Q_ = 6e4, $_ = 3e4, ev = 12, tv = 64, nv = new TextDecoder("utf-8", {
+}, ab = "sotto data 1", ob = 6e4, sb = 3e4, cb = 12, lb = 64, ub = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), rv = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function iv({ mls: e }, { label: t, sender: n }, r) {
-	return _(g(Z_), e.authenticator, y(g(t)), y(g(n)), r);
+}), db = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function fb({ mls: e }, { label: t, sender: n }, r) {
+	return y(v(ab), e.authenticator, re(v(t)), re(v(n)), r);
 }
-async function av(e, t, n) {
+async function pb(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(ev)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, tv), r.subarray(tv)], o = await crypto.subtle.importKey("raw", new Uint8Array(rv(e, t.sender)?.signatureKey ?? []), "Ed25519", !1, ["verify"]);
-	if (!await crypto.subtle.verify("Ed25519", o, i, iv(e, t, a))) throw Error("invalid signature");
-	let s = new w(a), [c, l, u] = [
-		s.integer(6),
-		s.bytes16(),
-		s.bytes16()
+		iv: n.take(cb)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, lb), r.subarray(lb)];
+	if (!await va(new Uint8Array(db(e, t.sender)?.signatureKey ?? []), fb(e, t, a), i)) throw Error("invalid signature");
+	let o = new T(a), [s, c, l] = [
+		o.integer(6),
+		o.bytes16(),
+		o.bytes16()
 	];
-	if (l.length > 128 || s.left > 6e4) throw Error("too large");
+	if (c.length > 128 || o.left > 6e4) throw Error("too large");
 	return {
-		sequence: c,
-		topic: nv.decode(l),
-		to: nv.decode(u),
-		payload: s.take(s.left)
+		sequence: s,
+		topic: ub.decode(c),
+		to: ub.decode(l),
+		payload: o.take(o.left)
 	};
 }
-var ov = class {
+var mb = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", g(Z_), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", v(ab), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), $_), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), sb), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -10505,48 +11232,48 @@ var ov = class {
 		return new Set(Array.from(this.epochs.get(e)?.members.values() ?? [], ({ participant: e }) => e));
 	}
 	isEarly(e) {
-		return e.length >= 4 && new w(e).integer(4) > this.newest;
+		return e.length >= 4 && new T(e).integer(4) > this.newest;
 	}
-	async seal(e, t, { topic: n, to: r, payload: a }) {
-		let o = this.epochs.get(e);
-		if (!o) throw new i("e2ee_no_key");
-		if (r && !rv(o, r)) throw new i("not_found", "the recipient does not have the meeting's keys");
-		let s = _(v(++this.sequence, 6), y(g(n)), y(g(r)), a), c = await o.mls.sign(iv(o, t, s)), l = crypto.getRandomValues(new Uint8Array(ev));
-		return _(v(e, 4), l, new Uint8Array(await crypto.subtle.encrypt({
+	async seal(e, t, { topic: n, to: r, payload: i }) {
+		let a = this.epochs.get(e);
+		if (!a) throw new l("e2ee_no_key");
+		if (r && !db(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
+		let o = y(b(++this.sequence, 6), re(v(n)), re(v(r)), i), s = await a.mls.sign(fb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(cb));
+		return y(b(e, 4), c, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
-			iv: l
-		}, o.key, _(c, s))));
+			iv: c
+		}, a.key, y(s, o))));
 	}
 	async open(e, t) {
-		let n = new w(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
+		let n = new T(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await av(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await pb(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(rv(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(db(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, sv = 59e3, cv = 16, lv = 16 << 20, uv = 6e4;
-async function* dv(e) {
+}, hb = 59e3, gb = 16, _b = 16 << 20, vb = 6e4;
+async function* yb(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
-			let t = typeof e.value == "string" ? g(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += sv) yield t.subarray(e, e + sv);
+			let t = typeof e.value == "string" ? v(e.value) : new Uint8Array(e.value);
+			for (let e = 0; e < t.length; e += hb) yield t.subarray(e, e + hb);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var fv = class {
+var bb = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= cv;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= gb;
 		return new ReadableStream({
 			start: (t) => {
-				r ? t.error(new i("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
+				r ? t.error(new l("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
 					from: e,
 					controller: t,
 					nextIndex: 0,
@@ -10554,7 +11281,7 @@ var fv = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: lv }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: _b }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -10569,43 +11296,43 @@ var fv = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), uv);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), vb);
 	}
 	fail(e, t) {
-		this.streams.get(e)?.controller.error(new i("interrupted", t)), this.remove(e);
+		this.streams.get(e)?.controller.error(new l("interrupted", t)), this.remove(e);
 	}
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, pv = 8, mv = new TextDecoder("utf-8", { ignoreBOM: !0 }), hv = () => crypto.getRandomValues(new Uint8Array(pv));
-function gv(e) {
-	let t = g(e);
-	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new i("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
-	return y(t);
+}, xb = 8, Sb = new TextDecoder("utf-8", { ignoreBOM: !0 }), Cb = () => crypto.getRandomValues(new Uint8Array(xb));
+function wb(e) {
+	let t = v(e);
+	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new l("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
+	return re(t);
 }
-function _v(e, t) {
+function Tb(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
-	let n = typeof e == "string" ? g(e) : new Uint8Array(e);
-	if (n.length > t) throw new i("too_large", `the payload exceeds ${t} bytes`);
+	let n = typeof e == "string" ? v(e) : new Uint8Array(e);
+	if (n.length > t) throw new l("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function vv(e, t) {
+function Eb(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function yv(e, t, n) {
+function Db(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var bv = class {
+var Ob = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new fv();
+	streams = new bb();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -10619,10 +11346,10 @@ var bv = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		vv(n, i), gv(e), await this.channels.send({
+		Eb(n, i), wb(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: _v(t, Q_)
+			payload: Tb(t, ob)
 		}, r);
 	}
 	flush() {
@@ -10636,44 +11363,44 @@ var bv = class {
 		return this.listeners.add(n), () => void this.listeners.delete(n);
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
-		if (!e) throw new i("bad_request", "a request needs a recipient");
-		let a = hv(), o = _(a, gv(t), _v(n, sv)), s;
+		if (!e) throw new l("bad_request", "a request needs a recipient");
+		let i = Cb(), a = y(i, wb(t), Tb(n, hb)), o;
 		try {
-			return await new Promise((n, c) => {
-				s = setTimeout(() => c(new i("timeout", `no answer to ${t}`)), r), this.pending.set(e + ee(a), (e, r) => {
-					e === "not_found" ? c(new i(e, `the recipient has no handler for ${t}`)) : e ? c(new i("internal", `the recipient's handler for ${t} failed`)) : n(r);
+			return await new Promise((n, s) => {
+				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + ie(i), (e, r) => {
+					e === "not_found" ? s(new l(e, `the recipient has no handler for ${t}`)) : e ? s(new l("internal", `the recipient's handler for ${t} failed`)) : n(r);
 				}), this.channels.send({
 					topic: "sotto.request",
 					to: e,
-					payload: o
-				}).catch(c);
+					payload: a
+				}).catch(s);
 			});
 		} finally {
-			clearTimeout(s), this.pending.delete(e + ee(a));
+			clearTimeout(o), this.pending.delete(e + ie(i));
 		}
 	}
 	onRequest(e, t) {
-		return yv(this.requestHandlers, e, t);
+		return Db(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		vv(n, r);
-		let a = hv(), o = (e, ...t) => this.channels.send({
+		Eb(n, r);
+		let i = Cb(), a = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
-			payload: _(a, ...t)
+			payload: y(i, ...t)
 		});
-		await o("stream", gv(e), _v(t instanceof File ? t.name : "", sv));
-		let { interruptions: s } = this.channels, c = 0;
+		await a("stream", wb(e), Tb(t instanceof File ? t.name : "", hb));
+		let { interruptions: o } = this.channels, s = 0;
 		try {
-			for await (let e of dv(t instanceof Blob ? t.stream() : t)) if (await o("chunk", v(c++, 4), e), this.channels.interruptions !== s) break;
-			if (this.channels.interruptions !== s) throw new i("interrupted", "a failover or a rejoin interrupted the stream");
+			for await (let e of yb(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
+			if (this.channels.interruptions !== o) throw new l("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
-			throw o("chunk", v(c + 1, 4)).catch(() => void 0), e;
+			throw a("chunk", b(s + 1, 4)).catch(() => void 0), e;
 		}
-		await o("chunk", v(c, 4));
+		await a("chunk", b(s, 4));
 	}
 	onStream(e, t) {
-		return yv(this.streamHandlers, e, t);
+		return Db(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -10681,13 +11408,13 @@ var bv = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new w(r), a = i.take(pv);
-		if (t === "sotto.chunk") return this.streams.append(n, ee(a), i.integer(4), i.take(i.left));
-		let [o, s] = [mv.decode(i.bytes16()), mv.decode(i.take(i.left))];
-		t === "sotto.response" && this.pending.get(n + ee(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
+		let i = new T(r), a = i.take(xb);
+		if (t === "sotto.chunk") return this.streams.append(n, ie(a), i.integer(4), i.take(i.left));
+		let [o, s] = [Sb.decode(i.bytes16()), Sb.decode(i.take(i.left))];
+		t === "sotto.response" && this.pending.get(n + ie(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
-		let l = this.streams.open(n, ee(a));
+		let l = this.streams.open(n, ie(a));
 		queueMicrotask(() => c({
 			from: n,
 			name: s,
@@ -10697,26 +11424,26 @@ var bv = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = _v(await i?.(r, e) ?? "", sv);
+			o = Tb(await i?.(r, e) ?? "", hb);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
 		await this.channels.send({
 			topic: "sotto.response",
 			to: e,
-			payload: _(t, y(g(a)), o)
+			payload: y(t, re(v(a)), o)
 		}).catch(() => void 0);
 	}
-}, xv = {
+}, kb = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, Sv = 262144, Cv = 16 << 20, wv = 15e3, Tv = 1e4, Ev = 20;
-function Dv(e) {
+}, Ab = 262144, jb = 16 << 20, Mb = 15e3, Nb = 1e4, Pb = 20;
+function Fb(e) {
 	return new Promise((t) => {
-		setTimeout(t, Ev), e && (e.onbufferedamountlow = t);
+		setTimeout(t, Pb), e && (e.onbufferedamountlow = t);
 	});
 }
-var Ov = class {
+var Ib = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -10733,7 +11460,7 @@ var Ov = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new ov();
+		let e = this.cipher = new mb();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -10746,25 +11473,25 @@ var Ov = class {
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? xv.lossy : xv.reliable, r = performance.now() + wv, a = t ? 0 : performance.now() + Tv;
+		let n = t ? kb.lossy : kb.reliable, r = performance.now() + Mb, i = t ? 0 : performance.now() + Nb;
 		return this.enqueue(n, async () => {
-			for (; !await this.trySend(n, e, performance.now() < a);) {
-				if (performance.now() > r) throw new i("network", "the data channel was not writable within 15 seconds");
-				await Dv(this.channels.get(n));
+			for (; !await this.trySend(n, e, performance.now() < i);) {
+				if (performance.now() > r) throw new l("network", "the data channel was not writable within 15 seconds");
+				await Fb(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
 		let { interruptions: e } = this;
-		return this.enqueue(xv.reliable, async () => {
-			let t = this.channels.get(xv.reliable), { peer: n } = this.room, r = performance.now() + wv;
+		return this.enqueue(kb.reliable, async () => {
+			let t = this.channels.get(kb.reliable), { peer: n } = this.room, r = performance.now() + Mb;
 			if (t) {
 				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
-					if (performance.now() > r) throw new i("network", "the server did not take the queued data within 15 seconds");
-					await Dv();
+					if (performance.now() > r) throw new l("network", "the server did not take the queued data within 15 seconds");
+					await Fb();
 				}
-				if (!n || this.room.peer !== n) throw new i("session_gone");
-				if (this.interruptions !== e) throw new i("interrupted", "a failover may have lost queued data");
+				if (!n || this.room.peer !== n) throw new l("session_gone");
+				if (this.interruptions !== e) throw new l("interrupted", "a failover may have lost queued data");
 			}
 		});
 	}
@@ -10777,40 +11504,40 @@ var Ov = class {
 		return r.some(({ id: e, data: t }) => t && a.has(e) && !o.has(e));
 	}
 	async trySend(e, t, n) {
-		let { screen: r, me: a, people: o, encryption: s } = this.store.get(), { cipher: c } = this;
-		if (!this.isRequested) throw new i("bad_request", "data messages need the join option data: true");
-		if (r !== "meeting") throw new i("session_gone");
-		if (!this.isAllowed) throw new i("forbidden", "the token or the server's setting media.data does not allow data messages");
-		if (o.find(({ id: e }) => e === a)?.data === "muted") throw new i("forbidden", "a host has muted your data messages");
-		if (s.policy === "off") throw new i("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
-		if (!c) throw new i("e2ee_unsupported");
-		let l = this.obtainChannel(e);
-		if (l?.readyState !== "open" || l.bufferedAmount > Sv) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(Z_);
-		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new i("e2ee_consent");
-		if (n && this.hasJoiningRecipient(c, u, t.to)) return !1;
-		let f = await c.seal(u, {
-			label: l.label,
-			sender: a
+		let { screen: r, me: i, people: a, encryption: o } = this.store.get(), { cipher: s } = this;
+		if (!this.isRequested) throw new l("bad_request", "data messages need the join option data: true");
+		if (r !== "meeting") throw new l("session_gone");
+		if (!this.isAllowed) throw new l("forbidden", "the token or the server's setting media.data does not allow data messages");
+		if (a.find(({ id: e }) => e === i)?.data === "muted") throw new l("forbidden", "a host has muted your data messages");
+		if (o.policy === "off") throw new l("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
+		if (!s) throw new l("e2ee_unsupported");
+		let c = this.obtainChannel(e);
+		if (c?.readyState !== "open" || c.bufferedAmount > Ab) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(ab);
+		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new l("e2ee_consent");
+		if (n && this.hasJoiningRecipient(s, u, t.to)) return !1;
+		let f = await s.seal(u, {
+			label: c.label,
+			sender: i
 		}, t);
-		return l.readyState === "open" && (l.send(f), !0);
+		return c.readyState === "open" && (c.send(f), !0);
 	}
 	obtainChannel(e) {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === xv.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = Sv / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === kb.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = Ab / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + Tv, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await Dv();
+		let n = performance.now() + Nb, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await Fb();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(xv).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(kb).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await Dv();
+			for (; t.isEarly(e) && performance.now() < i;) await Fb();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -10823,17 +11550,17 @@ var Ov = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(xv.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > Cv) {
+		n.startsWith(kb.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > jb) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + wv;
+			let t = performance.now() + Mb;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, kv = class {
+}, Lb = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -10841,20 +11568,20 @@ var Ov = class {
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Ma(e), ja(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Is(e), Fs(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), Ia(r);
+		this.oHash.update(r), Bs(r);
 	}
 	update(e) {
-		return Na(this), this.iHash.update(e), this;
+		return Ls(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Na(this), ja(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Ls(this), Fs(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -10871,31 +11598,31 @@ var Ov = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, Av = (e, t, n) => new kv(e, t).update(n).digest();
-Av.create = (e, t) => new kv(e, t);
+}, Rb = (e, t, n) => new Lb(e, t).update(n).digest();
+Rb.create = (e, t) => new Lb(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function jv(e, t, n) {
-	return Ma(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Av(e, n, t);
+function zb(e, t, n) {
+	return Is(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Rb(e, n, t);
 }
-var Mv = /* @__PURE__ */ Uint8Array.of(0), Nv = /* @__PURE__ */ Uint8Array.of();
-function Pv(e, t, n, r = 32) {
-	Ma(e), Aa(r, "length");
+var Bb = /* @__PURE__ */ Uint8Array.of(0), Vb = /* @__PURE__ */ Uint8Array.of();
+function Hb(e, t, n, r = 32) {
+	Is(e), Ps(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Nv : ja(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Av.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Mv[0] = e + 1, c.update(e === 0 ? Nv : l).update(n).update(Mv).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Ia(l, Mv), o.slice(0, r);
+	n === void 0 ? n = Vb : Fs(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Rb.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Bb[0] = e + 1, c.update(e === 0 ? Vb : l).update(n).update(Bb).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Bs(l, Bb), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Fv(e, t, n) {
+function Ub(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Iv(e, t, n) {
+function Wb(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Lv = class {
+var Gb = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -10907,27 +11634,27 @@ var Lv = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = La(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Vs(this.buffer);
 	}
 	update(e) {
-		Na(this), ja(e);
+		Ls(this), Fs(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = La(e);
+				let t = Vs(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Na(this), Pa(e, this), this.finished = !0;
+		Ls(this), Rs(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, Ia(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, Bs(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = La(e), s = this.outputLen;
+		let o = Vs(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -10947,7 +11674,7 @@ var Lv = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Rv = /* @__PURE__ */ Uint32Array.from([
+}, Kb = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -10956,7 +11683,7 @@ var Lv = class {
 	2600822924,
 	528734635,
 	1541459225
-]), zv = /* @__PURE__ */ Uint32Array.from([
+]), qb = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -11021,7 +11748,7 @@ var Lv = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), Bv = /* @__PURE__ */ new Uint32Array(64), Vv = class extends Lv {
+]), Jb = /* @__PURE__ */ new Uint32Array(64), Yb = class extends Gb {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -11042,112 +11769,112 @@ var Lv = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Bv[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Jb[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Bv[e - 15], n = Bv[e - 2], r = Ra(t, 7) ^ Ra(t, 18) ^ t >>> 3, i = Ra(n, 17) ^ Ra(n, 19) ^ n >>> 10;
-			Bv[e] = i + Bv[e - 7] + r + Bv[e - 16] | 0;
+			let t = Jb[e - 15], n = Jb[e - 2], r = Hs(t, 7) ^ Hs(t, 18) ^ t >>> 3, i = Hs(n, 17) ^ Hs(n, 19) ^ n >>> 10;
+			Jb[e] = i + Jb[e - 7] + r + Jb[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Ra(o, 6) ^ Ra(o, 11) ^ Ra(o, 25), u = l + t + Fv(o, s, c) + zv[e] + Bv[e] | 0, d = (Ra(n, 2) ^ Ra(n, 13) ^ Ra(n, 22)) + Iv(n, r, i) | 0;
+			let t = Hs(o, 6) ^ Hs(o, 11) ^ Hs(o, 25), u = l + t + Ub(o, s, c) + qb[e] + Jb[e] | 0, d = (Hs(n, 2) ^ Hs(n, 13) ^ Hs(n, 22)) + Wb(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Ia(Bv);
+		Bs(Jb);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), Ia(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), Bs(this.buffer);
 	}
-}, Hv = class extends Vv {
-	A = Rv[0] | 0;
-	B = Rv[1] | 0;
-	C = Rv[2] | 0;
-	D = Rv[3] | 0;
-	E = Rv[4] | 0;
-	F = Rv[5] | 0;
-	G = Rv[6] | 0;
-	H = Rv[7] | 0;
+}, Xb = class extends Yb {
+	A = Kb[0] | 0;
+	B = Kb[1] | 0;
+	C = Kb[2] | 0;
+	D = Kb[3] | 0;
+	E = Kb[4] | 0;
+	F = Kb[5] | 0;
+	G = Kb[6] | 0;
+	H = Kb[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Uv = /* @__PURE__ */ Ua(() => new Hv(), /* @__PURE__ */ Wa(1)), { subtle: Wv } = crypto, Gv = {
+}, Zb = /* @__PURE__ */ qs(() => new Xb(), /* @__PURE__ */ Js(1)), { subtle: Qb } = crypto, $b = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Kv = {
+}, ex = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, qv = 1, Jv = 204800, Yv = 7948800, Xv = 16, Zv = 25, Qv = 16, $v = (e, t) => g(`sotto ${e} 1 ${t}`), ey = v(0, 1);
-async function ty(e, t, n) {
-	let r = new w(t);
-	if (r.integer(1) !== Gv.identity) throw C();
-	let a = r.bytes16(), o = r.integer(1);
-	if (o < 1 || o > 5) throw C();
-	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
+}, tx = 1, nx = 204800, rx = 7948800, ix = 16, ax = 25, ox = 16, sx = (e, t) => v(`sotto ${e} 1 ${t}`), cx = b(0, 1);
+async function lx(e, t, n) {
+	let r = new T(t);
+	if (r.integer(1) !== $b.identity) throw w();
+	let i = r.bytes16(), a = r.integer(1);
+	if (a < 1 || a > 5) throw w();
+	let o = Array.from({ length: a }, () => r.bytes16()), s = r.bytes16();
 	r.end();
-	let l = await pa(s, e.roots, n);
-	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await ua(l, _($v(e.service, "identity"), ey, a), c)) throw new i("untrusted", "invalid identity signature");
-	let u = new w(a);
-	if (u.integer(1) !== qv) throw C();
+	let c = await _s(o, e.roots, n);
+	if (!c?.names.includes(e.domain)) throw new l("untrusted", "certificate not trusted for the domain");
+	if (!await ms(c, y(sx(e.service, "identity"), cx, i), s)) throw new l("untrusted", "invalid identity signature");
+	let u = new T(i);
+	if (u.integer(1) !== tx) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw C();
+		if (m.has(e)) throw w();
 		m.set(e, u.bytes16());
 	}
-	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Yv) throw new i("stale", "identity out of date");
+	if (u.end(), d !== e.domain) throw new l("untrusted", "identity is for a different domain");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > rx) throw new l("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await te(a),
+		hash: await ae(i),
 		until: p * 1e3,
 		keys: m,
-		chain: s
+		chain: o
 	};
 }
-async function ny(e) {
-	if (e.keys.has(1) && await To()) return {
+async function ux(e) {
+	if (e.keys.has(1) && await Oc()) return {
 		suite: 1,
-		kem: xo
+		kem: wc
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: go
+		kem: yc
 	};
-	throw new i("untrusted", "no common cipher suite");
+	throw new l("untrusted", "no common cipher suite");
 }
-async function ry(e, t, n) {
-	let r = await n.generate(), i = _(v(Gv.open, 1), v(qv, 1), v(t, 2), e.hash), { enc: a, context: o } = await ga(n, ma, e.keys.get(t), _($v(e.service, "open"), ey, i)), s = _(i, y(a), y(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function dx(e, t, n) {
+	let r = await n.generate(), i = y(b($b.open, 1), b(tx, 1), b(t, 2), e.hash), { enc: a, context: o } = await bs(n, vs, e.keys.get(t), y(sx(e.service, "open"), cx, i)), s = y(i, re(a), re(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => iy(e.service, n, r, c, s, t)
+		finish: (t) => fx(e.service, n, r, c, s, t)
 	};
 }
-async function iy(e, t, n, r, a, o) {
-	let s = new w(o);
-	if (s.integer(1) !== Gv.accept) throw C();
-	let c = s.take(Xv), l = s.bytes16(), u = s.take(32);
-	s.end();
-	let d = await ay(e, r, await (await _a(t, ha, n, l, _($v(e, "accept"), ey, await te(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
-	if (!b(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new oy(e, c, d.binding, d.toService, d.toClient);
+async function fx(e, t, n, r, i, a) {
+	let o = new T(a);
+	if (o.integer(1) !== $b.accept) throw w();
+	let s = o.take(ix), c = o.bytes16(), u = o.take(32);
+	o.end();
+	let d = await px(e, r, await (await xs(t, ys, n, c, y(sx(e, "accept"), cx, await ae(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
+	if (!x(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
+	return new mx(e, s, d.binding, d.toService, d.toClient);
 }
-async function ay(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [v(e.length, 4), e]), o = await te(_($v(e, "transcript"), ey, ...a)), s = jv(Uv, n, t);
+async function px(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ae(y(sx(e, "transcript"), cx, ...a)), s = zb(Zb, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Pv(Uv, s, _($v(e, t), ey, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Wv.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Hb(Zb, s, y(sx(e, t), cx, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Qb.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -11160,7 +11887,7 @@ async function ay(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var oy = class {
+var mx = class {
 	id;
 	binding;
 	service;
@@ -11172,17 +11899,17 @@ var oy = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = _(v(Gv.data, 1), this.id, v(this.sent++, 8));
-		if (t.length + e.length + Qv > Jv) throw new i("too_large");
-		return _(t, new Uint8Array(await Wv.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b($b.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + ox > nx) throw new l("too_large");
+		return y(t, new Uint8Array(await Qb.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Zv);
-		if (!b(t, _(v(Gv.data, 1), this.id, v(this.came++, 8)))) throw C();
+		let t = e.slice(0, ax);
+		if (!x(t, y(b($b.data, 1), this.id, b(this.came++, 8)))) throw w();
 		try {
-			return new Uint8Array(await Wv.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Zv)));
+			return new Uint8Array(await Qb.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(ax)));
 		} catch {
-			throw C();
+			throw w();
 		}
 	}
 	parameters(e, t, n) {
@@ -11192,21 +11919,21 @@ var oy = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: _($v(this.service, "frame"), ey, v(e, 1), n)
+			additionalData: y(sx(this.service, "frame"), cx, b(e, 1), n)
 		};
 	}
 };
-function sy(e) {
-	let t = g(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
+function hx(e) {
+	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var cy = 2e4, ly = 6e4, uy = 33e5, dy = class extends i {
+var gx = 2e4, _x = 6e4, vx = 33e5, yx = class extends l {
 	reason;
 	constructor(e) {
-		super(e === Kv.busy ? "busy" : e === Kv.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === ex.busy ? "busy" : e === ex.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, fy = class {
+}, bx = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -11220,12 +11947,12 @@ var cy = 2e4, ly = 6e4, uy = 33e5, dy = class extends i {
 	}
 	opened() {
 		return new Promise((e, t) => {
-			this.socket.onopen = () => e(), this.wake = () => t(new i("network"));
+			this.socket.onopen = () => e(), this.wake = () => t(new l("network"));
 		});
 	}
 	async receive() {
 		for (; this.queue.length === 0;) {
-			if (this.ended) throw new i("interrupted");
+			if (this.ended) throw new l("interrupted");
 			await new Promise((e) => {
 				this.wake = e;
 			});
@@ -11234,18 +11961,18 @@ var cy = 2e4, ly = 6e4, uy = 33e5, dy = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Gv.reset) throw new dy(t[t.length - 1] ?? 0);
-		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
+		if (t[0] === $b.reset) throw new yx(t[t.length - 1] ?? 0);
+		if (t[0] !== e) throw new l("sealed", "unexpected frame type");
 		return t;
 	}
 	send(e) {
-		if (this.ended) throw new i("interrupted");
+		if (this.ended) throw new l("interrupted");
 		this.socket.send(e);
 	}
 	close() {
 		this.socket.close();
 	}
-}, py = class {
+}, xx = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -11259,7 +11986,7 @@ var cy = 2e4, ly = 6e4, uy = 33e5, dy = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < uy;
+		return !this.over && Date.now() - this.since < vx;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -11267,7 +11994,7 @@ var cy = 2e4, ly = 6e4, uy = 33e5, dy = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(sy(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(hx(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -11278,14 +12005,14 @@ var cy = 2e4, ly = 6e4, uy = 33e5, dy = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Gv.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), ly));
+				let e = await this.session.open(await this.frames.expect($b.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), _x));
 			}
 		} catch (e) {
-			this.end(e instanceof i ? e : new i("sealed", String(e)));
+			this.end(e instanceof l ? e : new l("sealed", String(e)));
 		}
 	}
-}, my = class {
+}, Sx = class {
 	way;
 	peer = null;
 	line = null;
@@ -11306,18 +12033,18 @@ var cy = 2e4, ly = 6e4, uy = 33e5, dy = class extends i {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + cy;
+		let n = Date.now() + gx;
 		for (let r = 0;; r++) {
-			let a = await gy(n, this.open()), o = a.received;
+			let i = await wx(n, this.open()), a = i.received;
 			try {
-				return await gy(n, a.ask(typeof e == "function" ? await e() : e));
+				return await wx(n, i.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
-				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
+				if (e instanceof l && e.code === "network" && i.received === a && i.end(new l("interrupted", "no response")), !t || r > 0 || !(e instanceof l) || e.code !== "interrupted") throw e;
 			}
 		}
 	}
 	close() {
-		this.line?.then((e) => e.end(new i("interrupted", "closed")), () => {}), this.line = null;
+		this.line?.then((e) => e.end(new l("interrupted", "closed")), () => {}), this.line = null;
 	}
 	async open() {
 		let e = this.line;
@@ -11327,35 +12054,35 @@ var cy = 2e4, ly = 6e4, uy = 33e5, dy = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof dy) || t.reason !== Kv.identity || e > 0) throw t;
+			if (!(t instanceof yx) || t.reason !== ex.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new fy(o);
-			await gy(Date.now() + cy, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Gv.identify])), this.peer = await ty(n, await e.expect(Gv.identity), Date.now()));
-			let { suite: t, kem: a } = await ny(this.peer), s = await ry(this.peer, t, a);
+			let e = new bx(o);
+			await wx(Date.now() + gx, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([$b.identify])), this.peer = await lx(n, await e.expect($b.identity), Date.now()));
+			let { suite: t, kem: a } = await ux(this.peer), s = await dx(this.peer, t, a);
 			e.send(s.frame);
-			let c = new py(e, await s.finish(await e.expect(Gv.accept)), i);
+			let c = new xx(e, await s.finish(await e.expect($b.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function hy(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new fy(n(e, t));
+async function Cx(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new bx(n(e, t));
 	try {
-		return await gy(Date.now() + cy, r.opened().then(() => (r.send(new Uint8Array([Gv.identify])), r.expect(Gv.identity))));
+		return await wx(Date.now() + gx, r.opened().then(() => (r.send(new Uint8Array([$b.identify])), r.expect($b.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function gy(e, t) {
+async function wx(e, t) {
 	let n, r = new Promise((t, r) => {
-		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
+		n = setTimeout(() => r(new l("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
 	try {
 		return await Promise.race([t, r]);
@@ -11364,15 +12091,15 @@ async function gy(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function _y(e) {
+function Tx(e) {
 	return e.startsWith("b_");
 }
-var vy = class extends i {}, yy = class {
+var Ex = class extends l {}, Dx = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new my({
+		this.domain = e.domain, this.asking = new Sx({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -11390,9 +12117,9 @@ var vy = class extends i {}, yy = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw by(r);
+			throw Ox(r);
 		}
-		throw by({
+		throw Ox({
 			status: r,
 			headers: i,
 			body: a
@@ -11406,16 +12133,16 @@ var vy = class extends i {}, yy = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = ms());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = _l());
 		let s = await this.asking.ask(async () => {
-			let a = r && await ps(r, {
+			let a = r && await gl(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: ms(),
+				id: _l(),
 				method: e,
 				path: t,
 				headers: {
@@ -11432,50 +12159,50 @@ var vy = class extends i {}, yy = class {
 		};
 	}
 };
-function by({ headers: e, body: t }) {
-	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new vy(r, a) : new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
+function Ox({ headers: e, body: t }) {
+	let { type: n, code: r = "internal", detail: i = "" } = t ?? {};
+	return n === "/problems/device-unmanaged" ? new Ex(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var xy = 16, Sy = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await te(_(g(e), v(0, 1), t))).subarray(0, xy))));
-async function Cy(e) {
-	return (await Sy(e)).join(".");
+var kx = 16, Ax = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await ae(y(v(e), b(0, 1), t))).subarray(0, kx))));
+async function jx(e) {
+	return (await Ax(e)).join(".");
 }
-function wy(e) {
-	return Ty(e, async (e, t) => t);
+function Mx(e) {
+	return Nx(e, async (e, t) => t);
 }
-async function Ty({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Ey(e, n) : e, c = new yy(s, r, i);
+async function Nx({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Px(e, n) : e, c = new Dx(s, r, i);
 	try {
-		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(S(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await Cy(s),
+				fingerprint: await jx(s),
 				basis: o
 			},
-			keys: n.map(S),
+			keys: n.map(C),
 			clockOffsetMs: r
 		});
 	} finally {
 		c.close();
 	}
 }
-async function Ey(e, t) {
-	let n = await Sy(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
-	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
+async function Px(e, t) {
+	let n = await Ax(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+	if (r.length === 0) throw new l("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
 		roots: r
 	};
 }
 // src/lib/account/trust.ts
-async function Dy(e) {
-	let t = await Oy(e);
-	if (t?.pin === "differs") throw new i("identity_changed");
+async function Fx(e) {
+	let t = await Ix(e);
+	if (t?.pin === "differs") throw new l("identity_changed");
 	return t?.service ?? null;
 }
-async function Oy(e) {
+async function Ix(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -11484,19 +12211,19 @@ async function Oy(e) {
 			signal: AbortSignal.timeout(1e4)
 		});
 	} catch (e) {
-		throw new i("network", String(e));
+		throw new l("network", String(e));
 	}
 	if (t.status === 404) return null;
-	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return ky(Ay(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	if (!t.ok) throw new l("network", `status ${t.status}`);
+	return Lx(Rx(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function ky(e, t) {
+async function Lx(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await My(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await Bx(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -11510,30 +12237,30 @@ async function ky(e, t) {
 		pinned: i
 	};
 }
-function Ay(e) {
+function Rx(e) {
 	let { domain: t, roots: n } = e ?? {};
-	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
+	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new l("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => S(String(e)))
+		roots: n.map((e) => C(String(e)))
 	};
 }
-function jy(e, t) {
-	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => b(e, t)));
+function zx(e, t) {
+	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
 }
-async function My({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Ny(await te(e))))];
+async function Bx({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => Vx(await ae(e))))];
 }
-function Ny(e) {
-	return ee(e).toUpperCase().replace(/..(?=.)/g, "$&:");
+function Vx(e) {
+	return ie(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function Py(e, t) {
-	let n = await Ty(e, async (e, { service: t, clockOffsetMs: n }) => {
-		let r = `connector@${t.domain}.bot.invalid`, { kms: a } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
-		if (!a) throw new i("no_keys");
+async function Hx(e, t) {
+	let n = await Nx(e, async (e, { service: t, clockOffsetMs: n }) => {
+		let r = `connector@${t.domain}.bot.invalid`, { kms: i } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
+		if (!i) throw new l("no_keys");
 		return {
-			...Ay(a),
+			...Rx(i),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -11541,10 +12268,10 @@ async function Py(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await hy(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await Cx(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await ty({
+			chain: (await lx({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -11555,10 +12282,10 @@ async function Py(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function Fy(e, t) {
+function Ux(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await Dy((e, t) => fetch(n + String(e), t));
-		if (!e) throw new i("no_accounts");
+		let e = await Fx((e, t) => fetch(n + String(e), t));
+		if (!e) throw new l("no_accounts");
 		return {
 			known: e,
 			pinned: !1,
@@ -11568,15 +12295,15 @@ function Fy(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => wy(await r()),
-		fetchKmsTrust: async (e) => Py(await r(), e)
+		fetchIssuer: async () => Mx(await r()),
+		fetchKmsTrust: async (e) => Hx(await r(), e)
 	};
 }
-function Iy(e, t) {
+function Wx(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function Ly(e, t = e) {
-	if (e.readyState === "ended") throw new Te("missing", "the track has ended");
+function Gx(e, t = e) {
+	if (e.readyState === "ended") throw new Ne("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
 	let r = setInterval(() => {
@@ -11588,7 +12315,7 @@ function Ly(e, t = e) {
 	}, 100);
 	return n;
 }
-var Ry = class extends Ee {
+var Kx = class extends Fe {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -11601,13 +12328,13 @@ var Ry = class extends Ee {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: Ly(r),
+			device: Gx(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => Ly(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => Gx(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -11619,8 +12346,8 @@ var Ry = class extends Ee {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				Iy(e, t.kind);
-				let n = Ly(e, t);
+				Wx(e, t.kind);
+				let n = Gx(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -11629,22 +12356,31 @@ var Ry = class extends Ee {
 				throw i.abort(), n.aborted || reportError(e), e;
 			}
 		}).catch((e) => {
-			throw new Te("processor", e);
+			throw new Ne("processor", e);
 		});
 	}
 };
 // sdk/src/origin.ts
-function zy(e) {
+function qx(e) {
 	return (t) => {
-		throw globalThis.WebSocket ? !(t instanceof i) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new i("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new i("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
+		throw globalThis.WebSocket ? !(t instanceof l) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new l("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new l("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
+// src/lib/meeting/speakerpool.ts
+var Jx = 8, Yx = [], Xx = /* @__PURE__ */ new Set(), Zx = () => Yx.shift() ?? document.createElement("audio");
+function Qx(e) {
+	if (Be() === "safari" && Ve()) {
+		for (; e && Yx.length < Jx;) Yx.push(document.createElement("audio"));
+		for (let t of [...Xx, ...Yx]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
+	}
+}
+Oy(() => Qx(Te("speaker")));
 // src/lib/meeting/audio.ts
-var By = [
+var $x = [
 	523.25,
 	659.25,
 	783.99
-], Vy = 1400, Hy = class {
+], eS = 1400, tS = 1e3, nS = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -11654,7 +12390,7 @@ var By = [
 		this.holder = e, this.blocked = t;
 	}
 	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), Xx.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
 		for (let [t, n] of e) {
 			let e = this.sinks.get(t) ?? this.add(t);
 			this.tracks.get(e) !== n && this.attachTrack(e, n);
@@ -11669,44 +12405,49 @@ var By = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		je() && await document.createElement("audio").setSinkId(e), xe("speaker", e), await Promise.all([...this.sinks.values()].map((e) => Wy(e)));
+		Qx(e), Ve() && await document.createElement("audio").setSinkId(e), Ee("speaker", e), await Promise.all([...this.sinks.values()].map((e) => iS(e)));
 	}
 	async updateSpeaker() {
-		let e = (await Me()).speaker.some((e) => e.id === be("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => Wy(t, e)));
+		let e = (await He()).speaker.some((e) => e.id === Te("speaker"));
+		await Promise.all([...this.sinks.values()].map((t) => iS(t, e)));
 	}
-	async chime(e = By) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = document.createElement("audio");
-		await Wy(r);
+	async chime(e = $x) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = Zx();
+		await iS(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Vy)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, eS)), r.srcObject = null, await t.close();
 	}
 	add(e) {
-		let t = document.createElement("audio");
-		return t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+		let t = Zx();
+		return Xx.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await Wy(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await iS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+	}
+	replayLater(e) {
+		setTimeout(() => {
+			e.paused && this.tracks.get(e)?.readyState === "live" && (document.hidden || this.play(e), e.paused && this.replayLater(e));
+		}, tS);
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, Uy = /* @__PURE__ */ new WeakMap();
-async function Wy(e, t = !0) {
-	if (!je()) return;
-	let n = Promise.resolve(Uy.get(e)).then(() => {
-		let n = t ? be("speaker") : "";
+}, rS = /* @__PURE__ */ new WeakMap();
+async function iS(e, t = !0) {
+	if (!Ve()) return;
+	let n = Promise.resolve(rS.get(e)).then(() => {
+		let n = t ? Te("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	Uy.set(e, n), await n, Uy.get(e) !== n && await Uy.get(e);
+	rS.set(e, n), await n, rS.get(e) !== n && await rS.get(e);
 }
 // sdk/src/playback.ts
-var Gy = (e, t) => `${e}/${t}`, Ky = class extends Hy {
+var aS = (e, t) => `${e}/${t}`, oS = class extends nS {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -11720,7 +12461,7 @@ var Gy = (e, t) => `${e}/${t}`, Ky = class extends Hy {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, Gy(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, aS(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
@@ -11728,7 +12469,7 @@ var Gy = (e, t) => `${e}/${t}`, Ky = class extends Hy {
 	}
 };
 // sdk/src/trackstats.ts
-function qy(e, t) {
+function sS(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -11747,7 +12488,7 @@ function qy(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function Jy(e, t) {
+function cS(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -11756,15 +12497,15 @@ function Jy(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var Yy = [
+var lS = [
 	"microphone",
 	"camera",
 	"screen"
-], Xy = 1e3;
-function Zy(e, t = [...Yy, "screen-audio"]) {
+], uS = 1e3;
+function dS(e, t = [...lS, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var Qy = class {
+var fS = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -11772,46 +12513,46 @@ var Qy = class {
 		this.parts = e;
 	}
 	async publish(e, t, n) {
-		let { store: r, media: a, publishing: o } = this.parts;
-		Zy(e, n ? ["screen"] : Yy), Iy(t, e === "microphone" ? "audio" : "video"), n && Iy(n, "audio");
-		for (let t of n ? [e, "screen-audio"] : [e]) if (!Le(r.get(), t)) throw new i("forbidden", `the token does not allow the source ${t}`);
-		let s = n ? [t, n] : [t];
-		if (a.supplied.set(e, s), this.closeSource(e), this.followTracks(e, t, s), e !== "screen" && t.enabled || await o.set(e, !1), t.enabled && (a.supplied.get(e) === s && await o.set(e, !0), !r.get().own[e].on)) throw new i("interrupted", `the source ${e} was turned off or refused`);
+		let { store: r, media: i, publishing: a } = this.parts;
+		dS(e, n ? ["screen"] : lS), Wx(t, e === "microphone" ? "audio" : "video"), n && Wx(n, "audio");
+		for (let t of n ? [e, "screen-audio"] : [e]) if (!qe(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
+		let o = n ? [t, n] : [t];
+		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new l("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		Zy(e, Yy), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		dS(e, lS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		Zy(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		dS(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
-		let { store: r, room: a } = this.parts;
-		if (Zy(t), n && !Le(r.get(), "subscribe")) throw new i("forbidden", "the token does not allow subscribing");
-		let o = this.subscribing.then(async () => {
-			this.subscriptions.set(Gy(e, t), n), a.subscribe();
+		let { store: r, room: i } = this.parts;
+		if (dS(t), n && !qe(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
+		let a = this.subscribing.then(async () => {
+			this.subscriptions.set(aS(e, t), n), i.subscribe();
 			let r = this.findTrackId(e, t);
-			!n && r && a.peer && await a.ask("unsubscribe", { tracks: [r] });
+			!n && r && i.peer && await i.ask("unsubscribe", { tracks: [r] });
 		});
-		this.subscribing = o.catch(() => void 0), await o;
+		this.subscribing = a.catch(() => void 0), await a;
 	}
 	setVolume(e, t, n) {
-		if (Zy(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(Gy(e, t), n), this.parts.playback.applyVolumes();
+		if (dS(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(aS(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		Zy(t);
+		dS(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = Jy(n, r);
-		await new Promise((e) => setTimeout(e, Xy));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? qy(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = cS(n, r);
+		await new Promise((e) => setTimeout(e, uS));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? sS(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Le(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(Gy(e, t)) ?? this.parts.autoSubscribe;
+		let t = qe(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(aS(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	handleEnded(e) {
@@ -11844,11 +12585,11 @@ var Qy = class {
 	}
 };
 // sdk/src/meeting.ts
-async function $y(e) {
-	let t = new eb(e);
+async function pS(e) {
+	let t = new mS(e);
 	return await t.join(), t;
 }
-var eb = class {
+var mS = class {
 	tracks;
 	data;
 	captions;
@@ -11872,7 +12613,7 @@ var eb = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: d, subscribe: f, dispatch: p } = S_(cn(n, "en"), ln);
+		let { get: d, subscribe: f, dispatch: p } = Ay(yn(n, "en"), bn);
 		this.store = {
 			get: d,
 			subscribe: f,
@@ -11880,11 +12621,11 @@ var eb = class {
 		}, p({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new Ry((e) => void this.tracks.handleEnded(e));
+		}), this.media = new Kx((e) => void this.tracks.handleEnded(e));
 		let m = navigator.mediaCapabilities;
-		this.publishing = new ze(this.store, this.media, {
+		this.publishing = new Ye(this.store, this.media, {
 			codec: s,
-			scalability: x_(s, m?.encodingInfo.bind(m)),
+			scalability: Dy(s, m?.encodingInfo.bind(m)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -11894,11 +12635,11 @@ var eb = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), Qe(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new Ky(this.speakers, this.store), this.stay = new y_(this.store, this.publishing, this.sinks, {
-			socket: Se(e),
+		}), ct(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new oS(this.speakers, this.store), this.stay = new Ty(this.store, this.publishing, this.sinks, {
+			socket: De(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: Fy(e, u),
+			identity: Ux(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -11909,36 +12650,36 @@ var eb = class {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, i_), this.tracks = new Qy({
+		}, uy), this.tracks = new fS({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new X_({
+		}), this.captions = new ib({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.channels = new Ov(this.store, this.stay, a), this.data = new bv(this.channels), f((e) => {
-			this.draw(e), M_(e.screen === "meeting"), this.emit("change", this);
+		}), this.channels = new Ib(this.store, this.stay, a), this.data = new Ob(this.channels), f((e) => {
+			this.draw(e), By(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new E_((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new Py((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
-		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
+		ky(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(zy(this.server));
+			await this.stay.enter().catch(qx(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
 				over: "failed",
-				code: a(t).code
+				code: u(t).code
 			}), t;
 		}
 	}
@@ -11979,10 +12720,10 @@ var eb = class {
 		return this.store.get().role;
 	}
 	get participants() {
-		return $t(this.store.get());
+		return un(this.store.get());
 	}
 	get people() {
-		return xn(this.store.get());
+		return Mn(this.store.get());
 	}
 	get knocks() {
 		return this.store.get().knocks;
@@ -11997,7 +12738,7 @@ var eb = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return nb(this.store.get());
+		return gS(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -12010,16 +12751,16 @@ var eb = class {
 		return this.store.get().own;
 	}
 	set(e, t) {
-		return t && !Le(this.store.get(), e) ? Promise.reject(new i("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
+		return t && !qe(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
 	}
 	devices() {
-		return Me();
+		return He();
 	}
 	async use(e, { id: t }) {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = tb(t, n), i = new C_(e, (t) => {
+		let r = hS(t, n), i = new jy(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -12027,7 +12768,7 @@ var eb = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(wn(this.store.get()), tb(e, t))?.track ?? null;
+		return this.find(Fn(this.store.get()), hS(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -12054,7 +12795,7 @@ var eb = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", nb(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", gS(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -12074,10 +12815,10 @@ var eb = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = wn(e);
+		let t = Fn(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(w_(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(My(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -12091,35 +12832,35 @@ var eb = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: eb,
-	Tracks: Qy,
-	DataExchange: bv,
-	Captions: X_
+	Meeting: mS,
+	Tracks: fS,
+	DataExchange: Ob,
+	Captions: ib
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var tb = (e, t) => t === "screen" ? `${e}/screen` : e, nb = ({ link: e, media: t }) => ({
+var hS = (e, t) => t === "screen" ? `${e}/screen` : e, gS = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function rb({ server: e, room: t, hostToken: n }) {
-	return (await c(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(zy(e))).hostToken;
+async function _S({ server: e, room: t, hostToken: n }) {
+	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(qx(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var ib = {
+var vS = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, ab = 18e5, ob = class {
+}, yS = 18e5, bS = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < ab || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < yS || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -12127,15 +12868,15 @@ var ib = {
 				"network",
 				"interrupted",
 				"busy"
-			].includes(a(e).code)) throw e;
-			a(e).code === "forbidden" && r?.(n);
+			].includes(u(e).code)) throw e;
+			u(e).code === "forbidden" && r?.(n);
 		}), this.last = {
 			subject: i,
 			at: Date.now()
 		});
 	}
-}, sb = (e) => Math.min(6e4, 1e3 * e / 3);
-function cb(e, t, n = globalThis) {
+}, xS = (e) => Math.min(6e4, 1e3 * e / 3);
+function SS(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -12147,7 +12888,7 @@ function cb(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var lb = 100, ub = 20, db = class {
+var CS = 100, wS = 20, TS = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -12165,7 +12906,7 @@ var lb = 100, ub = 20, db = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === lb) {
+		if (!this.collecting || this.collecting.uris.length === CS) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -12175,34 +12916,34 @@ var lb = 100, ub = 20, db = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, ub)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, wS)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
-			if (a(e).code !== "bad_request") throw e;
+			if (u(e).code !== "bad_request") throw e;
 			return this.supported = !1, /* @__PURE__ */ new Map();
 		}
 	}
 };
-function fb(e, t) {
-	let n = new db(`kms://${e}/keys/`, async (e) => {
+function ES(e, t) {
+	let n = new TS(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function pb(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new db(n, async (e) => {
+function DS(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new TS(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
-			resourceIds: x(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
-		}), i = new Set(ee(S(String(n))).match(/.{32}/g));
+			resourceIds: S(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
+		}), i = new Set(ie(C(String(n))).match(/.{32}/g));
 		return new Map(e.filter((e) => i.has(r(e))).map((e) => [e, !0]));
 	});
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var mb = {
+var OS = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -12212,7 +12953,7 @@ var mb = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, hb = class {
+}, kS = class {
 	caller;
 	asking;
 	fetchKey;
@@ -12220,7 +12961,7 @@ var mb = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = pb(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = fb(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new my({
+		this.caller = n, this.markDirect = DS(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = ES(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Sx({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -12233,16 +12974,16 @@ var mb = {
 		});
 	}
 	async createKeys(e, t) {
-		return bb(await this.ask("create", "/keys", {
+		return PS(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return xb((await this.ask("retrieve", e)).key);
+		return FS((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
-		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = S(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
+		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = C(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
 		return i.fill(0), {
 			resourceUri: n,
 			key: a,
@@ -12250,12 +12991,12 @@ var mb = {
 		};
 	}
 	async bindKey(e, t) {
-		return xb((await this.ask("update", e, { resourceUri: t })).key);
+		return FS((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			..._b(t),
+			...jS(t),
 			more: !0
 		}));
 	}
@@ -12268,7 +13009,7 @@ var mb = {
 			after: t
 		} : n);
 		return {
-			..._b(r),
+			...jS(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -12276,7 +13017,7 @@ var mb = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return bb(await this.ask("retrieve", `${e}/keys`, t));
+		return PS(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -12318,13 +13059,13 @@ var mb = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: ms(),
+			requestId: _l(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
-		if (n) throw new i(n, r);
-		return String(gb(t).output);
+		if (n) throw new l(n, r);
+		return String(AS(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -12333,11 +13074,11 @@ var mb = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = _b(e), n = [...t.authorizations];
+		let t = jS(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = _b(e).authorizations;
-			if (n.push(...a), n.length > vb) throw new i("internal", `more than ${vb} users`);
-			r = e.more && a.length > 0;
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = jS(e).authorizations;
+			if (n.push(...i), n.length > MS) throw new l("internal", `more than ${MS} users`);
+			r = e.more && i.length > 0;
 		}
 		return {
 			...t,
@@ -12361,10 +13102,10 @@ var mb = {
 	}
 	async send(e) {
 		let t = {
-			requestId: ms(),
+			requestId: _l(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), gb(await this.reach(t))) : gb(n);
+		return n.status === 499 ? (this.asking.close(), AS(await this.reach(t))) : AS(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -12376,8 +13117,8 @@ var mb = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = x(await fs(n, e.session.binding)), o = await e.ask({
-			requestId: ms(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await hl(n, e.session.binding)), o = await e.ask({
+			requestId: _l(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -12389,23 +13130,23 @@ var mb = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", gb(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", AS(o), this.shown = i;
 	}
 };
-function gb(e) {
+function AS(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
-	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new i(a ?? mb[t] ?? "internal", n.slice(r.length));
+	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
+	throw new l(i ?? OS[t] ?? "internal", n.slice(r.length));
 }
-var _b = (e) => ({
-	...yb,
+var jS = (e) => ({
+	...NS,
 	...e.resource
-}), vb = 5e4, yb = {
+}), MS = 5e4, NS = {
 	keyUris: [],
 	authorizations: []
-}, bb = (e) => Promise.all((e.keys ?? []).map(xb));
-async function xb(e) {
+}, PS = (e) => Promise.all((e.keys ?? []).map(FS));
+async function FS(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -12413,7 +13154,7 @@ async function xb(e) {
 	};
 }
 // src/lib/account/pending.ts
-var Sb = class {
+var IS = class {
 	host;
 	device = null;
 	reserved = null;
@@ -12425,13 +13166,13 @@ var Sb = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await ls(), this.reserved;
+		return this.reserved ??= await fl(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await ls(), await this.host.vault.put("signIn", this.device);
+		this.withheld = null, this.device = this.reserved ?? await fl(), await this.host.vault.put("signIn", this.device);
 	}
 	async post(e, t, n = !1) {
-		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new i("flow_expired");
+		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new l("flow_expired");
 		return this.host.request("POST", e, {
 			body: t,
 			device: this.device,
@@ -12446,7 +13187,7 @@ var Sb = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, Cb = "/v1/session/wipe", wb = class {
+}, LS = "/v1/session/wipe", RS = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -12471,20 +13212,20 @@ var Sb = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", Cb, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", LS, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", Cb, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", LS, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, Tb = 1e4, Eb = 2e3, Db = 6e5, Ob = 1500, kb = /^\/api\/v1\/(?!messaging\/(?!phone))/, Ab = class {
+}, zS = 1e4, BS = 2e3, VS = 6e5, HS = 1500, US = /^\/api\/v1\/(?!messaging\/(?!phone))/, WS = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = ib;
+	state = vS;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -12497,10 +13238,10 @@ var Sb = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new ob();
+	enrollment = new bS();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new wb({
+		this.with = e, this.wipe = new RS({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -12512,7 +13253,7 @@ var Sb = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new Sb({
+		}, this.pendingSignIn = new IS({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -12532,7 +13273,7 @@ var Sb = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await ls(), r = {
+		let n = await fl(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -12549,7 +13290,7 @@ var Sb = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await ls(), r = {
+		let n = await fl(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -12561,7 +13302,7 @@ var Sb = class {
 				once: !0
 			}), n);
 		} catch (e) {
-			if (a(e).code !== "interrupted") throw e;
+			if (u(e).code !== "interrupted") throw e;
 			await this.signIn(t.email, t.password);
 		}
 	}
@@ -12573,7 +13314,7 @@ var Sb = class {
 	}
 	async signOutEverywhere() {
 		await this.authorized("DELETE", "/v1/devices").catch((e) => {
-			if (a(e).code !== "unauthorized") throw e;
+			if (u(e).code !== "unauthorized") throw e;
 		}), await this.end("");
 	}
 	async devices() {
@@ -12583,7 +13324,7 @@ var Sb = class {
 		await this.authorized("DELETE", `/v1/devices/${encodeURIComponent(e)}`);
 	}
 	async accountName() {
-		if (!this.kept) throw new i("unauthorized");
+		if (!this.kept) throw new l("unauthorized");
 		return `${this.kept.grant.user.id}@${this.kept.grant.domain}`;
 	}
 	async findPeople(e, t = 20, n = 0) {
@@ -12619,7 +13360,7 @@ var Sb = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await jb(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await GS(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -12630,18 +13371,18 @@ var Sb = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await jb(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Ny(S(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await GS(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Vx(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !kb.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !US.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
-			dpop: await ps(a, {
+			dpop: await gl(a, {
 				method: e,
 				url: o,
 				token: i.cloudToken,
@@ -12651,13 +13392,13 @@ var Sb = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + Db ? null : vs(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + VS ? null : xl(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return wy(await this.describeIssuerSource(e));
+		return Mx(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return Py(await this.describeIssuerSource(e), t);
+		return Hx(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -12670,7 +13411,7 @@ var Sb = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < Tb)) {
+		if (!(Date.now() - this.checked < zS)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -12688,7 +13429,7 @@ var Sb = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Eb)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < BS)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -12724,13 +13465,13 @@ var Sb = class {
 	}
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
-		if (!n) throw new i("no_keys");
-		let r = new hb(Ay(n), this.with.origin, t, this.with.connect);
+		if (!n) throw new l("no_keys");
+		let r = new kS(Rx(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
 		this.learn().catch((t) => {
-			a(t).code !== "no_accounts" && !this.isStopped && setTimeout(() => this.look(Math.min(2 * e, 6e4)), e);
+			u(t).code !== "no_accounts" && !this.isStopped && setTimeout(() => this.look(Math.min(2 * e, 6e4)), e);
 		});
 	}
 	learn() {
@@ -12739,26 +13480,26 @@ var Sb = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await Oy(this.with.fetch);
-		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
+		let e = await Ix(this.with.fetch);
+		if (!e) throw this.show({ service: "none" }), new l("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await My(t),
+				offered: await Bx(t),
 				isPinned: !0
 			}
-		}), new i("identity_changed");
-		let a = await this.with.vault.get("trust");
-		this.known || this.trust(a ?? t), n === "matches" && a && jy(a, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !a && this.show({ unverifiedService: await My(this.known) });
-		let o = this.known;
-		return jy(o, t) || await this.doubt(await My(o), t), this.show({ service: "there" }), o;
+		}), new l("identity_changed");
+		let i = await this.with.vault.get("trust");
+		this.known || this.trust(i ?? t), n === "matches" && i && zx(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await Bx(this.known) });
+		let a = this.known;
+		return zx(a, t) || await this.doubt(await Bx(a), t), this.show({ service: "there" }), a;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await My(t)
+			offered: await Bx(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -12768,8 +13509,8 @@ var Sb = class {
 	async request(e, t, n = {}) {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
-		if (this.state.changed || this.state.unverifiedService) throw new i("identity_changed");
-		return this.identity ??= new yy(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		if (this.state.changed || this.state.unverifiedService) throw new l("identity_changed");
+		return this.identity ??= new Dx(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -12780,31 +13521,31 @@ var Sb = class {
 		try {
 			return await r(i);
 		} catch (e) {
-			if (a(e).code !== "unauthorized") throw e;
+			if (u(e).code !== "unauthorized") throw e;
 			return r(await this.fresh(i.grant.cloudToken));
 		}
 	}
 	async refreshIfReachable() {
-		let e = Ob - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = HS - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
 			await Promise.race([this.fresh().catch(() => void 0), new Promise((n) => {
 				t = setTimeout(n, e);
 			})]), clearTimeout(t);
 		}
-		if (!this.kept) throw new i("unauthorized");
+		if (!this.kept) throw new l("unauthorized");
 		return this.kept;
 	}
 	async fresh(e = "") {
 		let t = (t) => t && Date.now() < t.renewAt && t.grant.cloudToken !== e;
 		return t(this.kept) ? this.kept : (this.refreshDueSince ||= Date.now(), this.with.alone(async () => {
 			let e = await this.with.vault.get("session");
-			if (!e) throw this.take(null), new i("unauthorized");
+			if (!e) throw this.take(null), new l("unauthorized");
 			if (t(e)) return this.take(e), e;
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(a(t).code) && (await this.end(t instanceof vy ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof Ex ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		}));
 	}
@@ -12816,22 +13557,22 @@ var Sb = class {
 			token: t.cloudToken
 		});
 		await n(t).catch(async (e) => {
-			a(e).code === "unauthorized" && await n(await this.renewed(t));
+			u(e).code === "unauthorized" && await n(await this.renewed(t));
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (_y(e.user.id)) return Mb(await this.request("POST", "/v1/session/key", {
+		if (Tx(e.user.id)) return KS(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return Mb(await this.request("POST", a, {
+		return KS(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(Mb(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(KS(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -12858,18 +13599,18 @@ var Sb = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - sb(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - xS(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), Tb), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), zS), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await Cy(e) : ""
+			fingerprint: e ? await jx(e) : ""
 		};
 	}
 	show(e) {
@@ -12878,8 +13619,8 @@ var Sb = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, jb = (e) => Promise.all(e.map(async (e) => x(await te(e))));
-function Mb(e, t, n) {
+}, GS = (e) => Promise.all(e.map(async (e) => S(await ae(e))));
+function KS(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -12888,17 +13629,17 @@ function Mb(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function Nb(e, t, n = {}) {
+async function qS(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function Pb(e) {
-	return new TextDecoder().decode(S(e.split(".")[1] ?? "")).includes("\"unc\":");
+function JS(e) {
+	return new TextDecoder().decode(C(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var Fb = class {
+var YS = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -12906,11 +13647,11 @@ var Fb = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !Pb(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await Nb(await this.host.keys(), "get-sign-in");
+		if (!e || !JS(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await qS(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
-			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
+			let e = await this.confirm(t).then(() => "", (e) => u(e).code);
 			if (!e) return null;
 			e === "wrong_code" && (this.triedCode = t);
 		}
@@ -12925,12 +13666,12 @@ var Fb = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => Nb(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+		if (!await this.useConfirmer((e) => qS(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
 			let n = await this.host.request("POST", "/v1/session/confirmation", { device: t }).catch((e) => {
-				if (a(e).code !== "not_found") throw e;
+				if (u(e).code !== "not_found") throw e;
 			});
 			if (!n) continue;
 			let r = await this.host.connectKms(n.email, {
@@ -12939,7 +13680,7 @@ var Fb = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await Nb(r, "get-sign-in")).waiting === 0) continue;
+				if ((await qS(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -12951,7 +13692,7 @@ var Fb = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, Ib = class {
+}, XS = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -12968,7 +13709,7 @@ var Fb = class {
 	}
 	async signInWithCode(e, t, n) {
 		let { secondFactor: r } = await this.submitPassword(e, t);
-		if (r?.enroll) throw new i("second_factor_required");
+		if (r?.enroll) throw new l("second_factor_required");
 		r && await this.submitFactor({
 			flow: r.flow,
 			code: await n()
@@ -12995,7 +13736,7 @@ var Fb = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, Lb = "/api/v1/messaging", Rb = 65536, zb = 1e4, Bb = 1e3, Vb = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Hb = (e) => e.slice(e.lastIndexOf("@") + 1), Ub = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Wb = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), Gb = 3e3, Kb = 5e3, qb = (e, t) => `${e}/${t}`, Jb = class {
+}, ZS = "/api/v1/messaging", QS = 65536, $S = 1e4, eC = 1e3, tC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), nC = (e) => e.slice(e.lastIndexOf("@") + 1), rC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, iC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), aC = 3e3, oC = 5e3, sC = (e, t) => `${e}/${t}`, cC = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -13014,17 +13755,17 @@ var Fb = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: qb(e, t),
+			key: sC(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < Gb || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < aC || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(qb(e, t))?.keys() ?? []];
+		return [...this.typists.get(sC(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -13069,13 +13810,13 @@ var Fb = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = qb(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Kb)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = sC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), oC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, Yb = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, Xb = new Map(Object.entries({
+}, lC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, uC = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -13097,113 +13838,119 @@ var Fb = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function Zb(e) {
-	return [...e.normalize("NFKD").replace(Yb, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => Xb.get(e) ?? e).join("").toLowerCase();
+function dC(e) {
+	return [...e.normalize("NFKD").replace(lC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => uC.get(e) ?? e).join("").toLowerCase();
 }
-function Qb(e) {
+function fC(e) {
 	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !Zb(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !dC(e);
 }
-var $b = class {
+var pC = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = Zb(t);
+		let n = dC(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(Zb(e))?.size ?? 0) > 1 || Qb(e);
+		return (this.bearers.get(dC(e))?.size ?? 0) > 1 || fC(e);
 	}
-}, ex = 3e4, tx = 4e3, nx = 6, rx = /* @__PURE__ */ new Set([
+}, mC = 3e4, hC = 1e3, gC = 4e3, _C = 6, vC = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
 	"rate_limited",
 	"unavailable",
 	"internal",
+	"browser_storage",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => a(e).code === t, ix = (e) => rx.has(a(e).code);
-function ax(e) {
-	return Math.min(200 * 2 ** e, tx) * (.5 + Math.random() / 2);
+]), Z = (e, t) => u(e).code === t, yC = (e) => vC.has(u(e).code);
+function bC(e) {
+	return Math.min(200 * 2 ** e, gC) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!ix(e) || t + 1 === nx) throw e;
-		await new Promise((e) => setTimeout(e, ax(t)));
+		if (!yC(e) || t + 1 === _C) throw e;
+		await new Promise((e) => setTimeout(e, bC(t)));
 	}
 }
-var ox = class {
+var xC = class {
 	backend;
 	nonce = "";
+	onOverdue;
 	constructor(e) {
 		this.backend = e;
+	}
+	watchRequest(e) {
+		let t = setTimeout(() => this.onOverdue?.(), hC);
+		return e.finally(() => clearTimeout(t));
 	}
 	call(e, t, n) {
 		return Q(() => this.attempt(e, t, n));
 	}
 	async attempt(e, t, n) {
-		let r = await this.fetch(e, t, n ? {
+		let r = await this.watchRequest(this.fetch(e, t, n ? {
 			body: JSON.stringify(n),
 			headers: { "content-type": "application/json" }
-		} : {});
+		} : {}));
 		try {
 			return r.status === 204 ? void 0 : await r.json();
 		} catch (e) {
-			throw new i("network", String(e));
+			throw new l("network", String(e));
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Lb + t, {
-			signal: AbortSignal.timeout(ex),
+		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + ZS + t, {
+			signal: AbortSignal.timeout(mC),
 			...n,
 			method: e,
 			credentials: "omit",
 			headers: {
 				...n.headers,
-				...a
+				...i
 			}
 		}).catch((e) => {
-			throw new i("network", String(e));
+			throw new l("network", String(e));
 		});
-		if (o.ok) return o;
-		if (o.status === 401 && !r) return this.fetch(e, t, n, {
-			authorization: a.authorization,
-			nonce: o.headers.get("dpop-nonce") ?? ""
+		if (a.ok) return a;
+		if (a.status === 401 && !r) return this.fetch(e, t, n, {
+			authorization: i.authorization,
+			nonce: a.headers.get("dpop-nonce") ?? ""
 		});
-		o.status === 401 && (this.nonce = "");
-		let s = await o.json().catch(() => null), c = o.status === 404 ? "no_messaging" : o.status === 413 ? "too_large" : "network";
-		throw new i(s?.code ?? c, s?.detail ?? `status ${o.status}`);
+		a.status === 401 && (this.nonce = "");
+		let o = await a.json().catch(() => null), s = a.status === 404 ? "no_messaging" : a.status === 413 ? "too_large" : "network";
+		throw new l(o?.code ?? s, o?.detail ?? `status ${a.status}`);
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Lb + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, ZS + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
-		if (!r) throw new i("unauthorized");
+		if (!r) throw new l("unauthorized");
 		return {
 			authorization: r.authorization ?? "",
 			dpop: r.dpop ?? ""
 		};
 	}
-}, sx = "@xmpp.invalid", cx = 256, lx = (e) => e.endsWith(sx);
-function ux(e) {
+}, SC = "@xmpp.invalid", CC = 256, wC = (e) => e.endsWith(SC);
+function TC(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${sx}`;
-	return n.length > cx ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${SC}`;
+	return n.length > CC ? "" : n;
 }
-function dx(e) {
+function EC(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return lx(e) && ux(t) === e ? t : "";
+		return wC(e) && TC(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function fx(e) {
+function DC(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -13211,17 +13958,17 @@ function fx(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var px = 200, mx = 320, hx = 16, gx = 5e3, _x = class {
+var OC = 200, kC = 320, AC = 16, jC = 5e3, MC = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new $b();
+	namesakes = new pC();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${Hb(e.backend.account)}`;
+		this.services = e, this.suffix = `@${nC(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -13230,13 +13977,13 @@ var px = 200, mx = 320, hx = 16, gx = 5e3, _x = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= mx && !lx(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(dx).map((e) => ({
+		let t = e.filter((e) => e.length <= kC && !wC(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(EC).map((e) => ({
 			account: e,
-			name: dx(e),
+			name: EC(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += px) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + px)))));
+		for (let e = 0; e < t.length; e += OC) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + OC)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -13258,8 +14005,8 @@ var px = 200, mx = 320, hx = 16, gx = 5e3, _x = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += px) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + px)));
+		for (let e = 0; e < t.length; e += OC) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + OC)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -13267,13 +14014,13 @@ var px = 200, mx = 320, hx = 16, gx = 5e3, _x = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Hb)])].slice(0, hx), n = (e) => t.indexOf(Hb(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(nC)])].slice(0, AC), n = (e) => t.indexOf(nC(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, gx));
+			}, jC));
 		}
 	}
 	remember(e) {
@@ -13290,9 +14037,9 @@ var px = 200, mx = 320, hx = 16, gx = 5e3, _x = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, vx = 65535, yx = 4294967295, bx = 20, xx = 45, Sx = 8, Cx = 2056, wx;
-function Tx(e, t) {
-	let n = wx ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, NC = 65535, PC = 4294967295, FC = 20, IC = 45, LC = 8, RC = 2056, zC;
+function BC(e, t) {
+	let n = zC ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -13300,7 +14047,7 @@ function Tx(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function Ex(e) {
+function VC(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -13310,7 +14057,7 @@ function Ex(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* Dx(e) {
+async function* HC(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -13318,41 +14065,41 @@ async function* Dx(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* Ox(e, t) {
-	let n = $(2, Cx, Sx, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* UC(e, t) {
+	let n = $(2, RC, LC, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = g(t.name), o = _($(4, 67324752), $(2, bx), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
-		yield o;
-		let [s, c, l] = [
+		let e = v(t.name), a = y($(4, 67324752), $(2, FC), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		yield a;
+		let [o, s, c] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = Tx(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = BC(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of Dx(Ex(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= yx) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
-		let d = $(4, 134695760, s, l, c);
+		for await (let e of HC(VC(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
+		if (Math.max(s, c) >= PC) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
+		let d = $(4, 134695760, o, c, s);
 		yield d;
-		let f = a >= yx ? _($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? xx : bx;
-		r.push(_($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, yx)), e, f)), a += o.length + l + d.length;
+		let f = i >= PC ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? IC : FC;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, PC)), e, f)), i += a.length + c + d.length;
 	}
-	yield* r, yield kx(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield WC(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
-function kx(e, t, n) {
-	let r = Math.min(e, vx), i = _($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, yx), Math.min(n, yx)), $(2, 0));
-	return e < vx && t < yx && n < yx ? i : _($(4, 101075792), $(8, 44), $(2, xx, xx), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function WC(e, t, n) {
+	let r = Math.min(e, NC), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, PC), Math.min(n, PC)), $(2, 0));
+	return e < NC && t < PC && n < PC ? i : y($(4, 101075792), $(8, 44), $(2, IC, IC), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var Ax = 1, jx = "the content cannot be decrypted";
-function Mx(e) {
+var GC = 1, KC = "the content cannot be decrypted";
+function qC(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var Nx = (e) => e.length > 0 ? e : void 0;
-async function* Px(e, t = []) {
+var JC = (e) => e.length > 0 ? e : void 0;
+async function* YC(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var Fx = class {
+var XC = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -13362,7 +14109,7 @@ var Fx = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return Ex(Ox(this.listEntries(e, t), this.started));
+		return VC(UC(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -13390,7 +14137,7 @@ var Fx = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: Px(a, n)
+					content: YC(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -13400,7 +14147,7 @@ var Fx = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: Ax,
+			format: GC,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -13408,48 +14155,48 @@ var Fx = class {
 		};
 		yield {
 			name: "export.json",
-			content: Px({ value: g(`${JSON.stringify(s, null, 2)}\n`) })
+			content: YC({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
 		let { transport: r } = this.services;
 		try {
 			await Q(async () => e.update(await r.attempt("GET", `/spaces/${e.id}`)));
-			let { title: i, titleUnreadable: o, peer: s } = e.info;
+			let { title: i, titleUnreadable: a, peer: o } = e.info;
 			Object.assign(t, {
 				title: i || void 0,
-				peer: s || void 0,
-				error: o ? jx : void 0
+				peer: o || void 0,
+				error: a ? KC : void 0
 			}), t.members = (await e.members.list().catch((e) => {
-				if (s && a(e).code === "forbidden") return [];
+				if (o && u(e).code === "forbidden") return [];
 				throw e;
 			})).map(({ account: e }) => e);
 			for (let e of t.members) this.accounts.add(e);
 			for (let i = 0, a = !0; a;) {
 				let o = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${i}`), s = await e.decryptMessages(o.messages);
-				yield g(s.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += s.length, i = s.at(-1)?.sequence ?? 0, a = o.more && s.length > 0;
+				yield v(s.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += s.length, i = s.at(-1)?.sequence ?? 0, a = o.more && s.length > 0;
 			}
 		} catch (e) {
-			if (!["forbidden", "not_found"].includes(a(e).code)) throw e;
+			if (!["forbidden", "not_found"].includes(u(e).code)) throw e;
 			t.error = "the account is no longer a member";
 		}
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* Dx(e.files.open(t));
+			yield* HC(e.files.open(t));
 		} catch (e) {
-			let { code: t, message: r } = a(e);
-			if (ix(e) || t === "unauthorized") throw e;
+			let { code: t, message: r } = u(e);
+			if (yC(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
 	convertMessage(e, t, n) {
-		let { sequence: r, kind: a, sender: o, created: s, thread: c, revision: l, deleted: u, content: d, accounts: f, changedBy: p, reactions: m } = t;
-		if (!Number.isSafeInteger(r)) throw new i("sealed", "malformed sequence number");
-		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
+		let { sequence: r, kind: i, sender: a, created: o, thread: s, revision: c, deleted: u, content: d, accounts: f, changedBy: p, reactions: m } = t;
+		if (!Number.isSafeInteger(r)) throw new l("sealed", "malformed sequence number");
+		for (let e of [a, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Mx(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${qC(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -13459,24 +14206,24 @@ var Fx = class {
 		});
 		return {
 			sequence: r,
-			kind: a,
-			sender: o,
+			kind: i,
+			sender: a,
 			webhook: t.webhook,
-			created: s,
-			thread: c || void 0,
-			revision: l || void 0,
+			created: o,
+			thread: s || void 0,
+			revision: c || void 0,
 			deleted: u || void 0,
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: Nx(f),
+			accounts: JC(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: Nx(h),
-			error: t.unreadable ? jx : void 0
+			files: JC(h),
+			error: t.unreadable ? KC : void 0
 		};
 	}
-}, Ix = class {
+}, ZC = class {
 	space;
 	transport;
 	report;
@@ -13537,86 +14284,86 @@ var Fx = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function Lx({ kms: e }, t, n) {
+async function QC({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
 		if (Z(e, "bad_request")) return !1;
-		throw n === "direct" && Z(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
+		throw n === "direct" && Z(e, "conflict") ? new l("foreign_member", "a third account could be given access to this direct space") : e;
 	}
 }
 // src/lib/messaging/attachment.ts
-var Rx = 2 ** 31, zx = 4 << 20, Bx = 12, Vx = 255, Hx = (e) => Math.max(1, Math.ceil(e / zx));
-function Ux(e) {
+var $C = 2 ** 31, ew = 4 << 20, tw = 12, nw = 255, rw = (e) => Math.max(1, Math.ceil(e / ew));
+function iw(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
-		id: ee(t),
+		id: ie(t),
 		key: btoa(String.fromCharCode(...n)),
 		size: e
 	};
 }
-function Wx(e = []) {
+function aw(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function Gx(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Vx ? [
+function ow(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > nw ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Kx = (e) => typeof e == "object" && e ? e : {}, qx = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Jx(e) {
-	let { id: t, key: n, size: r } = Kx(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && qx(r, 0, Rx) ? {
+var sw = (e) => typeof e == "object" && e ? e : {}, cw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function lw(e) {
+	let { id: t, key: n, size: r } = sw(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && cw(r, 0, $C) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Yx(e) {
-	let [t, { width: n, height: r }] = [Jx(e), Kx(e)];
-	return t && t.size <= 524288 && qx(n, 1, 1024) && qx(r, 1, 1024) ? {
+function uw(e) {
+	let [t, { width: n, height: r }] = [lw(e), sw(e)];
+	return t && t.size <= 524288 && cw(n, 1, 1024) && cw(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function Xx(e) {
+function dw(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Kx(e), [i, a] = [Jx(e), Yx(r)];
+		let { name: t, type: n, preview: r } = sw(e), [i, a] = [lw(e), uw(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: Gx(t),
+			name: ow(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function Zx({ id: e, size: t }, n) {
-	return _(...["sotto messaging 1 file", e].map(g).flatMap((e) => [v(e.length, 4), e]), v(t, 8), v(n, 8));
+function fw({ id: e, size: t }, n) {
+	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var Qx = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
-async function $x(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Bx));
-	return _(r, new Uint8Array(await crypto.subtle.encrypt({
+var pw = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function mw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(tw));
+	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Zx(e, t)
-	}, await Qx(e, "encrypt"), n)));
+		additionalData: fw(e, t)
+	}, await pw(e, "encrypt"), n)));
 }
-async function eS(e, t, n) {
+async function hw(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Bx),
-		additionalData: Zx(e, t)
-	}, a = await crypto.subtle.decrypt(r, await Qx(e, "decrypt"), n.subarray(Bx)).catch(() => null);
-	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
-	return new Uint8Array(a);
+		iv: n.subarray(0, tw),
+		additionalData: fw(e, t)
+	}, i = await crypto.subtle.decrypt(r, await pw(e, "decrypt"), n.subarray(tw)).catch(() => null);
+	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
+	return new Uint8Array(i);
 }
 // src/lib/messaging/callcontent.ts
-function tS(e) {
+function gw(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -13624,64 +14371,64 @@ function tS(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : Vb(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : tC(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var nS = "sotto messaging 1", rS = 128, iS = 12, aS = 16, oS = 64;
-function sS({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
-	return _(...[
-		nS,
+var _w = "sotto messaging 1", vw = 128, yw = 12, bw = 16, xw = 64;
+function Sw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+	return y(...[
+		_w,
 		e,
 		t,
 		n,
 		r,
 		i
-	].map(g).flatMap((e) => [v(e.length, 4), e]), v(a, 8), v(o, 8));
+	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function cS(e) {
+function Cw(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: g(`${nS} content`)
+		info: v(`${_w} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function lS(e) {
+async function ww(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: g("sotto agenda 1")
+		info: v("sotto agenda 1")
 	}, n = await crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function uS(e) {
-	let t = g(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / rS) * rS).fill(32);
+function Tw(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / vw) * vw).fill(32);
 	return n.set(t), n;
 }
-function dS(e) {
-	return iS + uS(e).length + aS;
+function Ew(e) {
+	return yw + Tw(e).length + bw;
 }
-async function fS(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(iS)), i = await crypto.subtle.encrypt({
+async function Dw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(yw)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: sS(t)
-	}, e, uS(n));
-	return btoa(Array.from(_(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
+		additionalData: Sw(t)
+	}, e, Tw(n));
+	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function pS(e) {
+function Ow(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -13690,54 +14437,54 @@ function pS(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > oS) return null;
+		if ("[{".includes(e) && ++r > xw) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function mS(e, t, n) {
+async function kw(e, t, n) {
 	try {
-		let r = S(n), i = {
+		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, iS),
-			additionalData: sS(t)
+			iv: r.subarray(0, yw),
+			additionalData: Sw(t)
 		};
-		return pS(await crypto.subtle.decrypt(i, e, r.subarray(iS)));
+		return Ow(await crypto.subtle.decrypt(i, e, r.subarray(yw)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var hS = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function gS(e) {
+var Aw = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function jw(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return hS(t) && hS(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return Aw(t) && Aw(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function _S({ sender: e, thread: t, sequence: n }, r, i) {
+function Mw({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function vS(e, t) {
+function Nw(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== _S(r, t, a) ? e : {
+	return !a || i !== Mw(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var yS = 80, bS = 320, xS = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function SS({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return xS(i) ? e === i && t === "message" && !n && !r : !xS(e);
+var Pw = 80, Fw = 320, Iw = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function Lw({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return Iw(i) ? e === i && t === "message" && !n && !r : !Iw(e);
 }
-function CS(e, { userId: t, clientId: n = "" }) {
-	if (!e || !xS(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? bS : yS).join("") } : {};
+function Rw(e, { userId: t, clientId: n = "" }) {
+	if (!e || !Iw(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? Fw : Pw).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -13749,14 +14496,14 @@ function CS(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var wS = 32, TS = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function ES(e) {
+var zw = 32, Bw = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function Vw(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = tS(e.call), a = Xx(e.files), o = gS(e.quote), s = fx(e.undelivered);
+	let i = gw(e.call), a = dw(e.files), o = jw(e.quote), s = DC(e.undelivered);
 	return {
 		text: t,
-		mentions: TS(n),
+		mentions: Bw(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -13765,18 +14512,18 @@ function ES(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function DS(e) {
-	if (dS(e) > 65536) throw new i("too_large", `a message has at most ${Rb} bytes of ciphertext`);
-	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
-	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
+function Hw(e) {
+	if (Ew(e) > 65536) throw new l("too_large", `a message has at most ${QS} bytes of ciphertext`);
+	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
+	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
 }
-function OS(e) {
+function Uw(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function kS(e, t, n) {
+async function Ww(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -13786,14 +14533,14 @@ async function kS(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: TS((await e.open({
-			...OS(n),
+		emoji: Bw((await e.open({
+			...Uw(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= wS && p.set(n, [...p.get(n) ?? [], e]);
-	let m = ES(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= zw && p.set(n, [...p.get(n) ?? [], e]);
+	let m = Vw(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -13810,21 +14557,21 @@ async function kS(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && xS(s) && { webhook: d.webhook }
+		...d && Iw(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function AS(e) {
-	let { code: t, message: n } = a(e);
+function Gw(e) {
+	let { code: t, message: n } = u(e);
 	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
 }
 // src/lib/messaging/outbox.ts
-var jS = /* @__PURE__ */ new Set([
+var Kw = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), MS = (e) => ix(e) || jS.has(a(e).code), NS = class {
+]), qw = (e) => yC(e) || Kw.has(u(e).code), Jw = class {
 	store;
 	submit;
 	changed;
@@ -13841,10 +14588,10 @@ var jS = /* @__PURE__ */ new Set([
 	}
 	async drain() {
 		for (; this.stored.some(({ error: e }) => !e);) {
-			if (this.closed) throw new i("interrupted", "the client has closed with unsent messages");
+			if (this.closed) throw new l("interrupted", "the client has closed with unsent messages");
 			await new Promise((e) => this.waiters.push(e));
 		}
-		if (this.stored[0]) throw new i(this.stored[0].error);
+		if (this.stored[0]) throw new l(this.stored[0].error);
 	}
 	async retry(e) {
 		this.adopt(await this.store.setError(e, ""));
@@ -13880,8 +14627,8 @@ var jS = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (MS(e)) throw e;
-				return this.store.setError(t, a(e).code, AS(e));
+				if (qw(e)) throw e;
+				return this.store.setError(t, u(e).code, Gw(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -13896,17 +14643,17 @@ var jS = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, ax(t.failures++));
+		}, bC(t.failures++));
 	}
-}, PS = class {
+}, Yw = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw Z(e, "not_found") ? new i("no_push") : e;
-		}), n = S(t), r;
+			throw Z(e, "not_found") ? new l("no_push") : e;
+		}), n = C(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
 			t && i.join() !== n.join() && await t.unsubscribe(), r = await e.subscribe({
@@ -13914,12 +14661,12 @@ var jS = /* @__PURE__ */ new Set([
 				applicationServerKey: n
 			});
 		} catch (e) {
-			throw new i("push_failed", String(e));
+			throw new l("push_failed", String(e));
 		}
-		let { endpoint: a, keys: o } = r.toJSON();
+		let { endpoint: i, keys: a } = r.toJSON();
 		await this.transport.call("PUT", "/push/subscription", {
-			endpoint: a,
-			keys: o
+			endpoint: i,
+			keys: a
 		});
 	}
 	async unsubscribe() {
@@ -13927,17 +14674,28 @@ var jS = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, FS = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'".split(/\s/).map((e) => [...e])), IS = /[\u0300-\u036f]|[\u200b-\u200d]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, LS = 96, RS = 4, zS = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", BS = RegExp(`(\\p{Script=Han})(${zS}?)`, "gu"), VS = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), HS = RegExp(`(?<=..)(?:${VS.join("|")})$`, "u");
-function US(e) {
-	if (IS.test(e)) return "";
-	let t = /\p{Script=Latin}/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - LS)), FS.get(t) ?? t.replace("ß", "ss");
+}, Xw = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), Zw = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", Qw = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+function $w(e) {
+	let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
+	return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
 }
-var WS = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, US);
-function GS(e) {
+function eT(e) {
+	let t = 0;
+	for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
+	return String(t % 10);
+}
+var tT = 96, nT = 4, rT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", iT = RegExp(`(\\p{Script=Han})(${rT}?)`, "gu"), aT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), oT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), sT = RegExp(`(?<=..)(?:${oT.join("|")})$`, "u");
+function cT(e) {
+	if (Qw.test(e) || $w(e)) return "";
+	if (/\p{Nd}/u.test(e)) return eT(e.codePointAt(0));
+	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - tT)), Xw.get(t) ?? t.replace("ß", "ss");
+}
+var lT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, cT);
+function uT(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : WS(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : lT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -13945,12 +14703,12 @@ function GS(e) {
 		offsets: [...r, e.length]
 	};
 }
-function KS(e) {
-	let t = e.replace(HS, "");
-	return t.length >= RS && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(BS)?.length ?? 0) < 2 ? t : t.replace(BS, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${zS}?` : n);
+function dT(e) {
+	let t = e.replace(sT, "");
+	return t.length >= nT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(iT)?.length ?? 0) < 2 ? t : t.replace(iT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${rT}?` : n);
 }
-// src/lib/messaging/localquery.ts
-var qS = 3, JS = 7, YS = 4, XS = 7, ZS = `${[
+// src/lib/messaging/matches.ts
+var fT = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -13959,78 +14717,132 @@ var qS = 3, JS = 7, YS = 4, XS = 7, ZS = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, QS = `(?:(?![${ZS}])[\\p{L}\\p{Nd}]\\p{M}*)`, $S = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", eC = new RegExp([
-	`([${ZS}][${ZS}\\p{Variation_Selector}\\u200b]*)`,
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, pT = `(?![${fT}])[\\p{L}\\p{Nd}]\\p{M}*`, mT = RegExp(`^${pT}`, "u"), hT = RegExp(`${pT}$`, "u"), gT = /[^][\p{M}\uff9e\uff9f]*/gu, _T = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), vT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function yT(e, t) {
+	let n = t.map(_T).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (mT.test(e) ? `(?<!${pT})` : "") + vT(e) + (hT.test(e) ? `(?!\\p{M}|${pT})` : ""));
+	if (n.length === 0) return [];
+	let r = "", i = [];
+	for (let { 0: t, index: n } of e.matchAll(gT)) for (r += _T(t); i.length < r.length;) i.push({
+		start: n,
+		end: n + t.length
+	});
+	let a = [];
+	for (let { 0: e, index: t } of r.matchAll(new RegExp(n.join("|"), "gu"))) {
+		let { start: n } = i[t], r = n <= (a.at(-1)?.end ?? -1) ? a.pop() : void 0;
+		a.push({
+			start: r?.start ?? n,
+			end: i[t + e.length - 1].end
+		});
+	}
+	return a;
+}
+// src/lib/messaging/variants.ts
+var bT = 3, xT = /^(?:[stdm]|ll|re|ve|)$/, ST = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function CT(e) {
+	let [t = "", ...n] = e.split("'"), r = n.join("'");
+	if (n.length > 0) return [
+		t.length > 1 && r !== "t" ? t : "",
+		r,
+		...n
+	].filter((e) => !xT.test(e));
+	let i = [e];
+	for (let e of aT) {
+		let t = i.at(-1);
+		t.startsWith(e) && t.length > bT && i.push(t.slice(e.length));
+	}
+	return i.slice(1);
+}
+function wT(e) {
+	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
+	return n === t ? [] : [lT(n)];
+}
+function TT(e, t) {
+	let n = lT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(ST, "");
+	return wT(e).concat(r === n ? [] : r);
+}
+// src/lib/messaging/localquery.ts
+var ET = 3, DT = 7, OT = 4, kT = 7, AT = `(?:(?![${fT}])[\\p{L}\\p{Nd}]\\p{M}*)`, jT = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", MT = new RegExp([
+	`([${fT}][${fT}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${QS}+(?:['\\u2019]${QS}+)*`,
+	`${AT}+(?:(?:['\\u2019]|${Zw})+\\p{M}*${AT}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${$S}(?:\\u200d${$S})*`
-].join("|"), "gu"), tC = /,|(?<=\d)(?=[^\d,])|(?<=[^\d,])(?=\d)|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, nC = /\[([^[\]]+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, rC = (e) => [e.replace(nC, "$1"), ...Array.from(e.matchAll(nC), (e) => e[2])].join("\n"), iC = RegExp(`(?<=[${ZS}])(?:[*\`]|~~)+(?=[${ZS}])`, "gu"), aC = (e) => rC(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(iC, ""), oC = (e) => WS(e.replaceAll(",", "")), sC = (e) => e.length >= JS && /^\d*[a-f][\da-f]*$/.test(e);
-function cC(e) {
-	return [...e.matchAll(eC)].map(({ 0: e, 1: t, index: n }) => ({
+	`${jT}(?:\\u200d${jT})*`
+].join("|"), "gu"), NT = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, PT = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, FT = (e) => [e.replace(PT, "$1"), ...Array.from(e.matchAll(PT), (e) => e[2])].join("\n"), IT = RegExp(`(?<=[${fT}])(?:[*\`]|~~)+(?=[${fT}])`, "gu"), LT = (e) => FT(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(IT, ""), RT = (e) => lT(e.replaceAll(",", "")), zT = (e) => e.length >= DT && /^\d*[a-f][\da-f]*$/.test(e);
+function BT(e) {
+	return [...e.matchAll(MT)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function lC(e, t) {
+function VT(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
-		if (o && !i && !o.isRun && /^[-\u2010\u2212]$/.test(e.slice(r, o.start))) return [];
+		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > YS) return [];
-		let c = s.map((e) => oC(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < XS;
-		return l === c || u ? [] : [{
-			written: l,
+		if (n = a + 1, i || s.length > OT) return [];
+		let c = s.map((e) => RT(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < kT;
+		return l === c || u ? [] : [l, ...s.length > 1 ? CT(c.replaceAll("-", "")) : []].map((e) => ({
+			written: e,
 			start: s[0].start,
 			end: r,
 			isRun: i
-		}];
+		}));
 	});
 }
-function uC({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : VS.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function HT({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : oT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function dC(e) {
-	return aC(e).split(/["“”„]/).flatMap((e, t) => {
-		let n = [], r = cC(e);
+function UT(e) {
+	return e.split("\"").flatMap((e, t) => {
+		let n = [], r = BT(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
-				prefix: e[a.end] === "*"
+				prefix: e[a.end] === "*",
+				substitutes: TT(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : uC(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : HT(a, s) || n.push([o]);
 		}
-		let i = lC(e, r);
+		let i = VT(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function fC({ written: e, exact: t, prefix: n }) {
-	let r = oC(e), i = !t && /^[\p{L}\p{Nd}]/u.test(r) && r.length >= (/^\d+$/.test(r) ? JS : qS), a = (e) => e.startsWith(r) && (n || i && (sC(e) || !/^\d\d/.test(e.slice(r.length - 1))));
-	return (e) => {
-		let n = oC(e.written);
-		if (e.isRun || !n.includes(r)) return [];
-		let i = sC(n) ? [n] : e.written.split(tC).map(oC);
-		return n === r || !t && i.includes(r) || i.some((e, t) => a(i.slice(t).join(""))) ? [[e.start, e.end]] : [];
+function WT(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? DT : ET), i = (t) => t.startsWith(e) && (n || r && (zT(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+	return (n) => {
+		let r = RT(n);
+		if ([
+			r,
+			...CT(r),
+			...wT(n)
+		].some((t) => t === e || i(t))) return !0;
+		if (!r.includes(e) || zT(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(NT).map(RT), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
+		return a.some((e, n) => !t && o(e) || i(a.slice(n).join("")));
 	};
 }
-function pC({ written: e, exact: t, prefix: n }, r, i) {
-	let a = GS(e).folded, o = RegExp((r ? "^" : "") + (t ? a : KS(a)) + (i && !n ? "$" : ""), "gu");
+function GT(e) {
+	let t = [RT(e.written), ...e.exact ? [] : e.substitutes].map((t) => WT(t, e));
+	return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
+}
+function KT({ written: e, exact: t, prefix: n }, r, i) {
+	let a = uT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : dT(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = GS(e.written);
+		let { folded: t, offsets: n } = uT(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function mC(e) {
-	let t = e.map((t, n) => t.isRun ? pC(t, n > 0, n < e.length - 1) : fC(t));
+function qT(e) {
+	let t = e.map((t, n) => t.isRun ? KT(t, n > 0, n < e.length - 1) : GT(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -14041,41 +14853,72 @@ function mC(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function hC({ terms: e, joined: t }, n, r) {
+function JT({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? oC(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(oC(e)));
+	let a = t ?? RT(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(RT(e)));
 }
-function gC(e) {
-	let t = dC(e).map((e) => ({
+var YT = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, XT = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
+function ZT(e) {
+	return LT(e).replace(/[“”„]/g, "\"").replace(YT, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+}
+function QT(e) {
+	let t = [[]];
+	for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
+	return t.map((e) => e.join(" "));
+}
+function $T(e) {
+	return e.map((e) => UT(e).map((e) => ({
 		...e,
-		findMatches: mC(e.terms)
-	}));
+		findMatches: qT(e.terms)
+	}))).filter(({ length: e }) => e > 0);
+}
+function eE(e) {
+	let t = ZT(e), n = $T(t.filter(XT)), r = $T(QT(t.filter((e) => !XT(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let n = aC(e), r = cC(n), i = lC(n, r), a = t.map((e) => e.findMatches(n, r).concat(hC(e, r, i).map(({ start: e, end: t }) => n.slice(e, t))));
-		return a.length > 0 && a.every((e) => e.length > 0) ? [...new Set(a.flat())] : null;
+		let t = LT(e), a = BT(t), o = VT(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat(JT(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+			return n.every((e) => e.length > 0) ? n.flat() : [];
+		}, c = [...new Set(r.flatMap(s))];
+		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
+// src/lib/messaging/threadloading.ts
+var tE = 20;
+async function nE(e) {
+	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
+		space: e,
+		message: t
+	})));
+	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
+	let n = [];
+	for (let { space: e, message: r } of t) {
+		if (n.length === tE) break;
+		let t = e.timeline(r.sequence);
+		t.loaded || n.push(t.loadOlder());
+	}
+	await Promise.allSettled(n);
+}
 // src/lib/messaging/search.ts
-var _C = 1024, vC = 50;
-async function yC(e, t, n) {
-	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > _C) throw new i("too_large", `a query has at most ${_C} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > vC) throw new i("bad_request", `limit must be 1 to ${vC}`);
-	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return xC(t, n, a);
+var rE = 1024, iE = 50;
+async function aE(e, t, n) {
+	let { text: r, limit: i = 20 } = n;
+	if (new TextEncoder().encode(r).length > rE) throw new l("too_large", `a query has at most ${rE} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > iE) throw new l("bad_request", `limit must be 1 to ${iE}`);
+	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return sE(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await bC(e, t, {
+		if ((await e.list()).includes("search")) return await oE(e, t, {
 			...n,
-			limit: a
+			limit: i
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return xC(t, n, a);
+	return sE(t, n, i);
 }
-async function bC(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
+async function oE(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
 	let c = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -14099,10 +14942,11 @@ async function bC(e, t, { text: n, space: r, sender: i, before: a, limit: o, ali
 		...c.indexing && { indexing: !0 }
 	};
 }
-function xC(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = gC(t.text), a = [];
-	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
-		let { content: o, sender: s, created: c, webhook: l } = e;
+async function sE(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = eE(t.text), a = [], o = e.filter(({ id: e }) => !t.space || e === t.space);
+	await nE(o);
+	for (let e of o) for (let n of e.listLoaded()) {
+		let { content: o, sender: s, created: c, webhook: l } = n;
 		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
 		let u = (o.files ?? []).map(({ name: e }) => e), d = Object.entries(t.aliases ?? {}).filter(([, e]) => e.some((e) => o.text.includes(e.replace(/\ufe0f$/, "")))), f = i([
 			o.text,
@@ -14112,25 +14956,25 @@ function xC(e, t, n) {
 			...d.map(([e]) => e)
 		].join("\n")), p = d.flatMap(([, e]) => e.filter((e) => !e.startsWith("<@")).map((e) => e.replace(/\ufe0f$/, "")));
 		f && a.push({
-			space: n,
-			message: e,
+			space: e,
+			message: n,
 			matches: [...f, ...p]
 		});
 	}
 	a.sort((e, t) => t.message.created.getTime() - e.message.created.getTime() || t.message.sequence - e.message.sequence);
-	let o = a[n - 1]?.message.created, s = o ? a.filter(({ message: e }) => e.created >= o) : a;
+	let s = a[n - 1]?.message.created, c = s ? a.filter(({ message: e }) => e.created >= s) : a;
 	return {
-		hits: s,
-		next: o && s.length < a.length ? o.toJSON() : "",
+		hits: c,
+		next: s && c.length < a.length ? s.toJSON() : "",
 		incomplete: !1,
 		scope: "loaded"
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var SC = 429e5, CC = {
+var cE = 429e5, lE = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, wC = class {
+}, uE = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -14145,44 +14989,44 @@ var SC = 429e5, CC = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = CC[e], c = this.channels.get(s) ?? this.createChannel(s);
-		this.channels.set(s, c);
-		let l = () => {
-			this.channels.get(s) === c && this.channels.delete(s);
-		}, { resource: u, key: d, createdAt: f } = await c.catch((e) => {
-			throw l(), e;
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = lE[e], s = this.channels.get(o) ?? this.createChannel(o);
+		this.channels.set(o, s);
+		let c = () => {
+			this.channels.get(o) === s && this.channels.delete(o);
+		}, { resource: u, key: d, createdAt: f } = await s.catch((e) => {
+			throw c(), e;
 		});
 		try {
-			let s = Date.now() - f;
-			if (s < 0 || s > SC) throw new i("stale_channel");
-			let c = ms(), l = {
+			let o = Date.now() - f;
+			if (o < 0 || o > cE) throw new l("stale_channel");
+			let s = _l(), c = {
 				scope: this.scope,
 				resource: u,
 				key: d,
-				sender: o,
-				message: `${e}/${c}`
-			}, p = await a.seal({
-				...l,
+				sender: a,
+				message: `${e}/${s}`
+			}, p = await i.seal({
+				...c,
 				purpose: "request"
 			}, {
 				operation: t,
-				age: Math.floor(s / 1e3),
+				age: Math.floor(o / 1e3),
 				input: n
 			}), { data: m } = await r.attempt("POST", `/services/${encodeURIComponent(e)}/requests`, {
-				id: c,
+				id: s,
 				content: p
-			}), h = await a.open({
-				...l,
+			}), h = await i.open({
+				...c,
 				purpose: "response"
 			}, {
 				key: d,
 				data: m
 			});
-			if (!h) throw new i("sealed", `the response of ${e} fails authentication`);
-			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
+			if (!h) throw new l("sealed", `the response of ${e} fails authentication`);
+			if (h.error) throw new l(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw Z(e, "stale_channel") && l(), e;
+			throw Z(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel(e) {
@@ -14197,7 +15041,7 @@ var SC = 429e5, CC = {
 			createdAt: Date.now()
 		};
 	}
-}, TC = "/events", EC = 2e4, DC = 3e4, OC = class {
+}, dE = "/events", fE = 2e4, pE = 2500, mE = 3e4, hE = class {
 	url;
 	transport;
 	listener;
@@ -14207,8 +15051,12 @@ var SC = 429e5, CC = {
 	authorization = "";
 	failures = 0;
 	ready = !1;
+	probeTimer;
+	askedAt = 0;
+	failedProbes = 0;
+	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Lb + TC, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + ZS + dE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -14216,7 +15064,7 @@ var SC = 429e5, CC = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(EC, () => this.reconnectLater());
+		this.socket = e, this.lifetime = new AbortController(), ky(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(fE, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -14225,20 +15073,28 @@ var SC = 429e5, CC = {
 		JSON.stringify(this.standing.get(e.type)) !== JSON.stringify(e) && (this.standing.set(e.type, e), this.send(e));
 	}
 	close() {
-		clearTimeout(this.timer);
+		this.lifetime?.abort(), this.cancelProbe(), clearTimeout(this.timer);
 		let { socket: e } = this;
 		this.socket = null, this.ready = !1, e && (e.onopen = e.onclose = e.onmessage = null, e.close());
+	}
+	checkConnection() {
+		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
+			this.failedProbes++, this.reconnectLater();
+		}, Math.min(pE * 2 ** this.failedProbes, fE)), this.authenticate(null));
+	}
+	cancelProbe() {
+		clearTimeout(this.probeTimer), this.probeTimer = void 0;
 	}
 	schedule(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(ax(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(bC(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(EC, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", TC, e).catch(() => null);
+		this.schedule(fE, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", dE, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -14249,19 +15105,19 @@ var SC = 429e5, CC = {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(ax(this.failures++), () => void this.authenticate({
+		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(bC(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(DC, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < pE / 2 && (this.failedProbes = 0), this.schedule(mE, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, kC = 2e3;
-function AC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, gE = 2e3;
+function _E({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -14271,14 +15127,14 @@ function AC({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function jC(e, t) {
+function vE(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function MC(e, t) {
+function yE(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -14287,7 +15143,7 @@ function MC(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var NC = class {
+var bE = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -14300,13 +15156,13 @@ var NC = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), kC);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), gE);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => MC(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => yE(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -14315,60 +15171,69 @@ var NC = class {
 		for (let e of n?.messages ?? []) this.unverified.set(e.sequence, e);
 		return n;
 	}
-}, PC = 6e5;
-async function FC({ signal: e, waiting: t }, n) {
+};
+// src/lib/signals.ts
+function xE(e) {
+	if (typeof AbortSignal.any == "function") return AbortSignal.any(e);
+	let t = new AbortController();
+	for (let n of e) n.aborted && t.abort(n.reason), n.addEventListener("abort", () => t.abort(n.reason), { signal: t.signal });
+	return t.signal;
+}
+// src/lib/messaging/chunks.ts
+var SE = 6e5;
+async function CE({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(PC)]));
+		let r = await n(xE([e, AbortSignal.timeout(SE)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!ix(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, ax(r)));
+		if (!yC(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, bC(r)));
 	}
-	throw new i("cancelled");
+	throw new l("cancelled");
 }
-var IC = class {
+var wE = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await FC(n, () => this.transport.attempt("PUT", a, { size: e.size }));
-		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * zx)), s >= Hx(e.size)) return;
-			let o = await t.slice(s * zx, (s + 1) * zx).arrayBuffer().catch((e) => {
-				throw new i("file_unreadable", String(e));
-			}), c = await $x(e, s, o);
-			await FC(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
-				body: c,
+		let i = `${this.path}/${e.id}`, { received: a } = await CE(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		for (let o = a;; o++) {
+			if (r?.(Math.min(e.size, o * ew)), o >= rw(e.size)) return;
+			let a = await t.slice(o * ew, (o + 1) * ew).arrayBuffer().catch((e) => {
+				throw new l("file_unreadable", String(e));
+			}), s = await mw(e, o, a);
+			await CE(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
 			}));
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await FC(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
-			throw new i("network", String(e));
+		let r = await CE(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+			throw new l("network", String(e));
 		}));
-		return eS(e, t, new Uint8Array(r));
+		return hw(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, LC = "image/jpeg", RC = 640, zC = .8, BC = 50 << 20;
-async function VC(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > BC) return null;
+}, TE = "image/jpeg", EE = 640, DE = .8, OE = 50 << 20;
+async function kE(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > OE) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, RC / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, EE / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: LC,
-				quality: zC
+				type: TE,
+				quality: DE
 			})
 		};
 	} catch {
@@ -14377,7 +15242,7 @@ async function VC(e) {
 		t?.close();
 	}
 }
-function HC(e) {
+function AE(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -14396,7 +15261,7 @@ function HC(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var UC = 3, WC = 20, GC = class extends EventTarget {
+var jE = 3, ME = 20, NE = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -14409,25 +15274,25 @@ var UC = 3, WC = 20, GC = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await cS(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, UC);) {
-			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
-			if (!a) return [];
-			let o = await mS(n, {
+		let n = await Cw(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, jE);) {
+			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
+			if (!i) return [];
+			let a = await kw(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = HC(s);
-			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: LC })), t = Number(o?.pages);
+			}, i), o = C(typeof a?.image == "string" ? a.image : ""), s = AE(o);
+			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
+			r.push(new Blob([o], { type: TE })), t = Number(a?.pages);
 		}
-		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > WC && this.cache.delete(a), r;
+		let [i] = this.cache.set(e.id, r).keys();
+		return i && this.cache.size > ME && this.cache.delete(i), r;
 	}
-}, KC = class {
+}, PE = class {
 	name;
 	size;
 	host;
@@ -14442,7 +15307,7 @@ var UC = 3, WC = 20, GC = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Gx(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = ow(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -14477,18 +15342,18 @@ var UC = 3, WC = 20, GC = class extends EventTarget {
 		});
 		return e.then(() => this.report({ state: "complete" }), (e) => this.report({
 			state: "failed",
-			error: a(e).code
+			error: u(e).code
 		})), e;
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Rx) throw new i("file_too_large", `a file has at most ${Rx} bytes`);
-		let r = await this.storeFile(e), a = await VC(this.source);
-		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Ux(a.image.size),
-			width: a.width,
-			height: a.height
-		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
+		if (this.size > $C) throw new l("file_too_large", `a file has at most ${$C} bytes`);
+		let r = await this.storeFile(e), i = await kE(this.source);
+		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
+			...iw(i.image.size),
+			width: i.width,
+			height: i.height
+		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
 			...r,
 			name: t,
 			...n ? { type: n } : {},
@@ -14503,19 +15368,19 @@ var UC = 3, WC = 20, GC = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Ux(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = iw(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, qC = "sotto.upload ", JC = 1728e5, YC = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, FE = "sotto.upload ", IE = 1728e5, LE = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function XC() {
+function RE() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(qC) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(FE) && localStorage.removeItem(e);
 	} catch {}
 }
-var ZC = class {
+var zE = class {
 	backend;
 	writer;
 	resource;
@@ -14526,15 +15391,15 @@ var ZC = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(qC))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(FE))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < JC)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < IE)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === YC(e) ? Jx(i) : null;
+					}, a.sealed), o = i?.source === LE(e) ? lw(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -14548,9 +15413,9 @@ var ZC = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: YC(t)
+					source: LE(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(qC + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(FE + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -14561,29 +15426,29 @@ var ZC = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(qC + e);
+			localStorage.removeItem(FE + e);
 		} catch {}
 	}
-}, QC = 50, $C = 3e5, ew = class {
+}, BE = 50, VE = 3e5, HE = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new GC(t, r.id), this.host = {
+		this.documents = new NE(t, r.id), this.host = {
 			changed: n,
-			chunks: new IC(t, r.id),
-			log: new ZC(e, i, Ub(r)),
+			chunks: new wE(t, r.id),
+			log: new zE(e, i, rC(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new KC(this.host, e);
+		return new PE(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Hx(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === rw(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -14591,10 +15456,10 @@ var ZC = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout($C) }), r = HC(n);
-		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: LC });
-		return this.cachePreview(e.id, a), a;
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(VE) }), r = AE(n);
+		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
+		let i = new Blob([n], { type: TE });
+		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
 		return this.documents.fetchPages(e);
@@ -14607,9 +15472,9 @@ var ZC = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > QC && this.previews.delete(n);
+		n && this.previews.size > BE && this.previews.delete(n);
 	}
-}, tw = 64, nw = 1e6, rw = 6e4, iw = 16, aw = ({ kind: e }) => e === "joined" || e === "left", ow = class e {
+}, UE = 64, WE = 1e6, GE = 6e4, KE = 16, qE = ({ kind: e }) => e === "joined" || e === "left", JE = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -14636,7 +15501,7 @@ var ZC = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === tw && t < nw;
+				e = n.length === UE && t < WE;
 			}
 		}
 	}
@@ -14661,11 +15526,11 @@ var ZC = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(aw);
+		let n = e.filter(qE);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!aw(e)) return e;
+			if (!qE(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -14676,8 +15541,8 @@ var ZC = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += iw) {
-			let r = e.slice(n, n + iw), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += KE) {
+			let r = e.slice(n, n + KE), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -14693,16 +15558,16 @@ var ZC = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= rw);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= GE);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, sw = {
+}, YE = {
 	added: [],
 	removed: []
-}, cw = 2592e6, lw = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < cw;
-async function uw(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = lw(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return sw;
+}, XE = 2592e6, ZE = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < XE;
+async function QE(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = ZE(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return YE;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -14713,10 +15578,10 @@ async function uw(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 	};
 }
 // src/lib/messaging/access.ts
-function dw({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function $E({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var fw = class {
+var eD = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -14737,7 +15602,7 @@ var fw = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: dw(r, e)
+				authorizations: $E(r, e)
 			};
 		}));
 	}
@@ -14757,11 +15622,11 @@ var fw = class {
 		}
 		return n;
 	}
-}, pw = 1e4;
-function mw({ authId: e }, t) {
+}, tD = 1e4;
+function nD({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var hw = class {
+var rD = class {
 	access;
 	services;
 	space;
@@ -14769,7 +15634,7 @@ var hw = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new fw(e, Ub(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new eD(e, rC(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -14777,7 +15642,7 @@ var hw = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: Ub(this.space),
+				resource: rC(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -14789,28 +15654,28 @@ var hw = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await Lx(this.services.backend, Ub(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await QC(this.services.backend, rC(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < pw) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < tD) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(Hb).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = !t.peer && o > 1e3, c = () => s ? this.access.queryResource() : this.access.fetchResource(), l = await c(), u = t.domain === Hb(r.account);
-		!t.peer && u && (s ? l.memberCount ?? Infinity : l.authorizations.length) > o && (await this.repairMembers(), l = await c());
-		let { authorizations: d, currentKeyUri: f = "" } = l;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes(mw(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
-		if (l.services?.includes("xmpp") && !lx(t.peer ?? "")) throw new i("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && ![t.peer, r.account].map(nC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = !t.peer && a > 1e3, s = () => o ? this.access.queryResource() : this.access.fetchResource(), c = await s(), u = t.domain === nC(r.account);
+		!t.peer && u && (o ? c.memberCount ?? Infinity : c.authorizations.length) > a && (await this.repairMembers(), c = await s());
+		let { authorizations: d, currentKeyUri: f = "" } = c;
+		if (t.peer && d.some((e) => ![t.peer, r.account].includes(nD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
+		if (c.services?.includes("xmpp") && !wC(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: f,
-			epoch: a,
+			epoch: i,
 			fetchedAt: e
 		}, this.current;
 	}
-}, gw = 200, _w = class {
+}, iD = 200, aD = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -14830,23 +15695,23 @@ var hw = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += gw) {
+		for (let n = 0;; n += iD) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: gw
+				count: iD
 			}));
 			for (let n of r) {
-				let r = mw(n, this.space);
-				if (e || Hb(r) !== this.domain) t.push(r);
+				let r = nD(n, this.space);
+				if (e || nC(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < gw) return t;
+			if (r.length < iD) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: mw(e, this.space),
+			account: nD(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -14854,11 +15719,11 @@ var hw = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, vw = 200, yw = class {
+}, oD = 200, sD = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = sw;
+	disputes = YE;
 	services;
 	space;
 	writer;
@@ -14870,7 +15735,7 @@ var hw = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new _w(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new ow(e.backend.kms, Ub(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new aD(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new JE(e.backend.kms, rC(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -14892,14 +15757,14 @@ var hw = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = Hb(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => Hb(t) !== e) ?? !1;
+		let e = nC(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => nC(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: mw(e, this.space),
+			account: nD(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -14918,9 +15783,9 @@ var hw = class {
 	}
 	async selectUnlisted(e) {
 		let t = /* @__PURE__ */ new Set();
-		for (let n = 0; n < e.length; n += vw) {
-			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + vw) });
-			for (let e of r) t.add(mw(e, this.space));
+		for (let n = 0; n < e.length; n += oD) {
+			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + oD) });
+			for (let e of r) t.add(nD(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -14930,11 +15795,11 @@ var hw = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
 		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && lw(n)) && await this.list(), this.checkedRestore = a;
+		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && ZE(n)) && await this.list(), this.checkedRestore = a;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => Hb(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => nC(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -14960,13 +15825,13 @@ var hw = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== Hb(this.services.backend.account);
+		return this.space.domain !== nC(this.services.backend.account);
 	}
 	checkHost() {
-		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
+		if (this.isGuest) throw new l("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => Hb(e) === this.space.domain;
+		let t = (e) => nC(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -14975,14 +15840,14 @@ var hw = class {
 		return t;
 	}
 	checkGroup() {
-		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
+		if (this.space.peer) throw new l("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
 		return (await Q(() => this.writer.access.fetchResource())).authorizations;
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await Lx(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await QC(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -14990,7 +15855,7 @@ var hw = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await uw(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await QE(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -14999,16 +15864,16 @@ var hw = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : sw;
+		}).catch(() => null) : YE;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, Bb)
+			remove: f.slice(0, eC)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, Bb)
+			add: p.slice(0, eC)
 		});
 	}
 	submitRepair(e) {
@@ -15016,19 +15881,19 @@ var hw = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += vw) await this.authorizeBatch(e, t.slice(n, n + vw));
+		for (let n = 0; n < t.length; n += oD) await this.authorizeBatch(e, t.slice(n, n + oD));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), a = new Set(n.map((e) => mw(e, this.space))), o = t.length - a.size;
-		if (o > 0 && r + o > 1e4) throw new i("too_large", `a space has at most ${zb} members`);
-		await Q(() => this.services.backend.kms.authorize(Ub(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => nD(e, this.space))), a = t.length - i.size;
+		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${$S} members`);
+		await Q(() => this.services.backend.kms.authorize(rC(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!ix(e)) for (let e of t) a.has(e) || await this.deauthorize(e);
+			if (!yC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -15043,19 +15908,19 @@ var hw = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: vw }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !_y(e.account) && Hb(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: oD }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Tx(e.account) && nC(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function bw(e, t) {
+function cD(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function xw({ unread: e, read: t, sequence: n, mentioned: r }) {
+function lD({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -15069,7 +15934,7 @@ function xw({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function Sw(e, t, n) {
+function uD(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -15077,8 +15942,8 @@ function Sw(e, t, n) {
 		version: i.version
 	};
 }
-function Cw(e, t, n) {
-	let r = xw(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function dD(e, t, n) {
+	let r = lD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -15104,19 +15969,21 @@ function Cw(e, t, n) {
 		return !r || t > r.read && !r.mentions.includes(t);
 	};
 	return {
+		...r,
 		threads: [...i.values()].sort((e, t) => t.last - e.last),
 		mentions: [...a.values()].filter(o).sort((e, t) => t.sequence - e.sequence)
 	};
 }
 // src/lib/messaging/reads.ts
-var ww = 300, Tw = 3e4, Ew = 2e3, Dw = ({ sequence: e, updated: t }) => ({
+var fD = 300, pD = 3e4, mD = 2e3, hD = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), Ow = class {
+}), gD = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
 	arrivals = /* @__PURE__ */ new Map();
+	joinedThreads = /* @__PURE__ */ new Map();
 	marks;
 	unverified;
 	latest;
@@ -15129,13 +15996,28 @@ var ww = 300, Tw = 3e4, Ew = 2e3, Dw = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = Dw(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = hD(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= Cw(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= dD(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
+	}
+	get canFollow() {
+		return this.state.unread?.followed !== void 0;
+	}
+	isFollowing(e) {
+		return e === 0 || this.joinedThreads.has(e) || (this.state.unread?.followed?.includes(e) ?? !0);
+	}
+	setFollowing(e, t) {
+		return this.enqueueWrite(() => this.services.transport.call("PATCH", `${this.path}/settings/read`, {
+			thread: e,
+			follow: t
+		}));
+	}
+	listRelevantThreads() {
+		return this.snapshot.threads.filter(({ thread: e }) => this.isFollowing(e) || this.hasMention(e));
 	}
 	findThread(e) {
 		return this.snapshot.threads.find((t) => t.thread === e);
@@ -15145,13 +16027,13 @@ var ww = 300, Tw = 3e4, Ew = 2e3, Dw = ({ sequence: e, updated: t }) => ({
 		return t ? t.first - 1 : [...this.arrivals.keys()].reduce((e, t) => Math.max(e, t), this.state.sequence);
 	}
 	countUnread(e) {
-		return this.snapshot.threads.reduce((t, n) => t + (n.thread === (e ?? n.thread) ? n.count : 0), 0);
+		return e === void 0 ? this.listRelevantThreads().reduce((e, { count: t }) => e + t, 0) : this.findThread(e)?.count ?? 0;
 	}
 	hasMention(e) {
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, bw(this.marks.get(e), {
+		this.marks.set(e, cD(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -15173,34 +16055,37 @@ var ww = 300, Tw = 3e4, Ew = 2e3, Dw = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < Ew), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < mD), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), ix(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), Tw));
-			}), await new Promise((e) => setTimeout(e, ww)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), yC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), pD));
+			}), await new Promise((e) => setTimeout(e, fD)));
 		}));
 	}
-	noteMessage({ sequence: e, version: t, thread: n = 0, kind: r, sender: i, accounts: a, revision: o, created: s }) {
-		let { account: c } = this.services.backend;
+	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c }) {
+		let { account: l } = this.services.backend;
 		if (!this.services.backend.tracksThreads || (e > this.latest.sequence && (this.latest = {
 			sequence: e,
-			createdAt: Date.parse(s)
-		}), t <= (this.arrivals.get(e)?.version ?? this.state.version) || i === c)) return;
-		let l = r === "text" && Wb(a ?? [], c);
+			createdAt: Date.parse(c)
+		}), a === l && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === l)) return;
+		let u = i === "text" && iC(o ?? [], l);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
 			thread: n,
-			mention: l
-		}), l && o && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
+			mention: u
+		}), u && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = Dw(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(xw(e)) !== JSON.stringify(xw(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = hD(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(lD(e)) !== JSON.stringify(lD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = Dw(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = hD(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+	}
+	joinThread(e, t) {
+		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
 	}
 	enqueueWrite(e) {
 		let t = this.queue.then(() => this.synchronize(e));
@@ -15211,7 +16096,7 @@ var ww = 300, Tw = 3e4, Ew = 2e3, Dw = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : Sw(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : uD(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -15246,17 +16131,26 @@ var ww = 300, Tw = 3e4, Ew = 2e3, Dw = ({ sequence: e, updated: t }) => ({
 		if (t && e) for (let { thread: n, first: r } of e.threads) r < (t.find((e) => e.thread === n)?.first ?? this.state.sequence + 1) && this.held.add(n);
 	}
 	adoptState(e) {
-		let t = this.computed && JSON.stringify([this.computed, this.isPerThread]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = Dw(e));
+		let t = this.computed && JSON.stringify([
+			this.computed,
+			this.isPerThread,
+			this.joinedThreads.size
+		]);
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = hD(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
-		this.computed = null, t && t === JSON.stringify([this.snapshot, this.isPerThread]) || this.services.changed();
+		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
+		this.computed = null, t && t === JSON.stringify([
+			this.snapshot,
+			this.isPerThread,
+			this.joinedThreads.size
+		]) || this.services.changed();
 	}
 	invalidate() {
 		this.computed = null, this.services.changed();
 	}
 };
 // src/lib/messaging/timeline.ts
-function kw(e, t) {
+function _D(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -15264,7 +16158,7 @@ function kw(e, t) {
 	}
 	return n;
 }
-var Aw = class {
+var vD = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -15291,20 +16185,20 @@ var Aw = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[kw(this.known, e)];
+		let t = this.known[_D(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(kw(this.known, e), kw(this.known, t + 1));
+		return this.known.slice(_D(this.known, e), _D(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(kw(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(_D(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, kw(this.known, e + 1));
+		let t = this.known.splice(0, _D(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -15316,7 +16210,7 @@ var Aw = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, jw = class {
+}, yD = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -15340,10 +16234,10 @@ var Aw = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Ub(t), this.path = `/spaces/${t.id}`, this.reads = new Ow(e, t), this.offline = new NC(t.id, e.backend.cache), this.writer = new hw(e, t, () => this.members.settleDepartures()), this.members = new yw(e, t, this.writer, () => this.state), this.files = new ew(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = rC(t), this.path = `/spaces/${t.id}`, this.reads = new gD(e, t), this.offline = new bE(t.id, e.backend.cache), this.writer = new rD(e, t, () => this.members.settleDepartures()), this.members = new sD(e, t, this.writer, () => this.state), this.files = new HE(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === Hb(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === nC(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -15366,14 +16260,14 @@ var Aw = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new Aw((t) => this.history({
+		let t = this.timelines.get(e) ?? new vD((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => AC(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => _E(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -15384,14 +16278,14 @@ var Aw = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => jC(t, e))).messages[0];
+		}), (t) => vE(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		DS(n);
+		Hw(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -15413,7 +16307,7 @@ var Aw = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(OS(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Uw(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -15469,7 +16363,7 @@ var Aw = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Wx(n.files)
+			files: aw(n.files)
 		}))());
 	}
 	async update(e) {
@@ -15544,14 +16438,14 @@ var Aw = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => kS(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => Ww(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: vS(e.content, this.id)
+			content: Nw(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -15563,7 +16457,7 @@ var Aw = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && Wb(i, t) && (this.state = {
+			}), r === "text" && iC(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -15604,7 +16498,7 @@ var Aw = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, Mw = 6e4, Nw = class {
+}, bD = 6e4, xD = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -15645,12 +16539,12 @@ var Aw = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(Mw, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(bD, ...e))), this.services.changed();
 	}
-}, Pw = (e) => e.map((e) => ({
+}, SD = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), Fw = class e {
+})), CD = class e {
 	account;
 	directory;
 	outbox;
@@ -15679,15 +16573,15 @@ var Aw = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new ox(e),
+			transport: new xC(e),
 			changed: t
-		}, this.channel = new wC(this.services), this.statuses = new Nw(this.services), this.push = new PS(this.services.transport), this.directory = new _x(this.services), this.outbox = new NS(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new OC(e.origin, this.services.transport, {
+		}, this.channel = new uE(this.services), this.statuses = new xD(this.services), this.push = new Yw(this.services.transport), this.directory = new MC(this.services), this.outbox = new Jw(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new hE(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new Jb(this.socket, t);
+		}), this.activity = new cC(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -15721,24 +16615,24 @@ var Aw = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new i("too_large", `a space has at most ${zb} members`);
-		let r = t.slice(0, Bb - 1), { kms: a, keyring: o } = this.services.backend, { uri: s, currentKeyUri: c = "" } = await Q(() => a.createResource({
+		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${$S} members`);
+		let r = t.slice(0, eC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => Lx(this.services.backend, s, "group"));
-		let l = await Q(() => o.seal({
+		n && r.length === 1 && await Q(() => QC(this.services.backend, o, "group"));
+		let c = await Q(() => a.seal({
 			purpose: "title",
-			resource: s,
-			key: c,
+			resource: o,
+			key: s,
 			sender: this.account
 		}, { text: e })), u = await this.register({
-			id: s.slice(-36),
+			id: o.slice(-36),
 			kind: "group",
 			moderated: n,
-			title: l,
-			members: Pw(r)
+			title: c,
+			members: SD(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -15750,15 +16644,15 @@ var Aw = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => Lx(this.services.backend, n, "direct")), this.register({
+		return await Q(() => QC(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: Pw([e])
+			members: SD([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		DS(n);
-		let r = ms();
+		Hw(n);
+		let r = _l();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -15768,10 +16662,10 @@ var Aw = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return yC(this.channel, this.spaces, e);
+		return aE(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new Fx(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new XC(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -15796,7 +16690,7 @@ var Aw = class {
 	}
 	async register(e) {
 		let t = await this.services.transport.call("POST", "/spaces", e);
-		if (!(e.kind === "group" ? t.id === e.id : t.peer === e.members?.[0]?.account)) throw new i("sealed", "the appliance returned another space");
+		if (!(e.kind === "group" ? t.id === e.id : t.peer === e.members?.[0]?.account)) throw new l("sealed", "the appliance returned another space");
 		let n = this.follow(t);
 		return await n.refresh(t), n.space;
 	}
@@ -15815,8 +16709,8 @@ var Aw = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!Vb(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new jw(this.services, e), r = new Ix(n, this.isListed ? {
+		if (!tC(e.id)) throw new l("sealed", "malformed space ID");
+		let n = new yD(this.services, e), r = new ZC(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -15835,7 +16729,7 @@ var Aw = class {
 		let e = new Set(this.followers.keys()), t = [];
 		for (let e = !0; e;) {
 			let n = await this.services.transport.call("GET", `/spaces?limit=200&after=${t.at(-1)?.id ?? ""}`).catch((e) => {
-				throw Z(e, "not_found") ? new i("no_messaging") : e;
+				throw Z(e, "not_found") ? new l("no_messaging") : e;
 			});
 			this.retentionDays = n.retentionDays ?? 0, this.hasWhiteboards = n.whiteboards ?? !1, t.push(...n.spaces), e = n.more && n.spaces.length > 0;
 		}
@@ -15857,11 +16751,11 @@ var Aw = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), ax(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), bC(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			Z(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			Z(t, "not_found") ? this.drop(e) : u(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -15880,7 +16774,7 @@ var Aw = class {
 			}
 		}
 	}
-}, Iw = 4096, Lw = class {
+}, wD = 4096, TD = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -15888,10 +16782,10 @@ var Aw = class {
 	}
 	async seal(e, t) {
 		let n = (await this.findKey(e))?.key;
-		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
+		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await fS(n, e, t)
+			data: await Dw(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -15899,28 +16793,28 @@ var Aw = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && CS(await mS(r.key, n, t.data), r.origin);
+		return r && Rw(await kw(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
 		if (!i || !n.startsWith(i)) return null;
-		let o = await this.connect(), s = this.caches.get(o) ?? /* @__PURE__ */ new Map();
-		this.caches.set(o, s);
-		let c = s.get(r + t);
-		c || (s.size >= Iw && s.clear(), c = o.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
+		this.caches.set(a, o);
+		let s = o.get(r + t);
+		s || (o.size >= wD && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await cS(r ? await lS(t) : t)
-		})), s.set(r + t, c));
+			key: await Cw(r ? await ww(t) : t)
+		})), o.set(r + t, s));
 		try {
-			let t = await c;
-			return t.resource === n && SS(e, t.origin) ? t : null;
+			let t = await s;
+			return t.resource === n && Lw(e, t.origin) ? t : null;
 		} catch (e) {
-			if (s.delete(r + t), ["forbidden", "bad_request"].includes(a(e).code)) return null;
+			if (o.delete(r + t), ["forbidden", "bad_request"].includes(u(e).code)) return null;
 			throw e;
 		}
 	}
-}, Rw = class {
+}, ED = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -15932,7 +16826,7 @@ var Aw = class {
 	add(e) {
 		return this.modify((t) => {
 			if (t.some(({ id: t }) => t === e.id)) return t;
-			if (t.length >= 200) throw new i("outbox_full");
+			if (t.length >= 200) throw new l("outbox_full");
 			return [...t, e];
 		});
 	}
@@ -15948,7 +16842,7 @@ var Aw = class {
 	}
 	async readDevice() {
 		let e = await this.vault.get("session");
-		if (!e) throw new i("unauthorized");
+		if (!e) throw new l("unauthorized");
 		return e.grant.device.id;
 	}
 	async read(e) {
@@ -15975,26 +16869,26 @@ var Aw = class {
 				data: await crypto.subtle.encrypt({
 					name: "AES-GCM",
 					iv: i
-				}, r, g(JSON.stringify(n)))
+				}, r, v(JSON.stringify(n)))
 			}), n;
 		});
 	}
-}, zw = 3e3, Bw = /* @__PURE__ */ new Map();
-async function Vw(e, t, n) {
-	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await le(r);
-	t && await Gw(o, a, t);
+}, DD = 3e3, OD = /* @__PURE__ */ new Map();
+async function kD(e, t, n) {
+	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await pe(r);
+	t && await ND(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: ib,
+		state: vS,
 		device: "",
 		client: null
-	}, l = new Ab({
+	}, l = new WS({
 		origin: e,
 		vault: o,
-		deviceName: m(navigator.userAgent),
+		deviceName: te(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => XC(),
+		eraseSiteData: async () => RE(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -16007,43 +16901,43 @@ async function Vw(e, t, n) {
 		session: c
 	};
 }
-async function Hw({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await Vw(o, i, a);
+async function AD({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await kD(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new Ib(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(zy(e));
+		await (n ? new XS(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(qx(e));
 	}
-	await Uw(s, r), u.device = u.state.device;
-	let d = await Kw(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), cb(() => void s.active()), d;
+	await jD(s, r), u.device = u.state.device;
+	let d = await PD(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), SS(() => void s.active()), d;
 }
-async function Uw(e, t) {
-	let n = new Fb(e.confirmationHost);
+async function jD(e, t) {
+	let n = new YS(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, zw));
+			await new Promise((e) => setTimeout(e, DD));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function Ww({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = Bw.get(n) ?? new Fb((await Vw(n)).agent.confirmationHost);
-	Bw.set(n, r), await r.confirm(t);
+async function MD({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = OD.get(n) ?? new YS((await kD(n)).agent.confirmationHost);
+	OD.set(n, r), await r.confirm(t);
 }
-async function Gw(e, t, n) {
-	let r = await e.get("trust") ?? await Dy(t);
-	if (!r) throw new i("no_accounts");
-	await e.put("trust", await Ey(r, n));
+async function ND(e, t, n) {
+	let r = await e.get("trust") ?? await Fx(t);
+	if (!r) throw new l("no_accounts");
+	await e.put("trust", await Px(r, n));
 }
-async function Kw(e, t, n, r) {
-	return Fw.start({
+async function PD(e, t, n, r) {
+	return CD.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new Lw(() => t.keys()),
-		outbox: new Rw(n, r),
+		keyring: new TD(() => t.keys()),
+		outbox: new ED(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -16056,62 +16950,42 @@ async function Kw(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function qw() {
+function FD() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function Jw({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return Yw(e, r, async (e) => e.signInWithKey(t, await hs(n)));
+async function ID({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return LD(e, r, async (e) => e.signInWithKey(t, await vl(n)));
 }
-async function Yw(e, t, n) {
-	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = pe();
-	t && await Gw(a, i, t);
-	let o = null, s = new Ab({
+async function LD(e, t, n) {
+	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ve();
+	t && await ND(a, i, t);
+	let o = null, s = new WS({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: qw(),
+		alone: FD(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(zy(e)), o = await Kw(r, s, a, qw());
+		await s.start(), await n(s).catch(qx(e)), o = await PD(r, s, a, FD());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function Xw({ server: e, assertion: t, identityFingerprint: n }) {
-	return Yw(e, n, async (e) => {
+function RD({ server: e, assertion: t, identityFingerprint: n }) {
+	return LD(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-// src/lib/messaging/matches.ts
-var Zw = "[\\p{Script=Latin}\\p{Nd}]", Qw = RegExp(`^${Zw}`, "u"), $w = RegExp(`${Zw}$`, "u"), eT = /[^][\p{M}\uff9e\uff9f]*/gu, tT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), nT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function rT(e, t) {
-	let n = t.map(tT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Qw.test(e) ? `(?<!${Zw})` : "") + nT(e) + ($w.test(e) ? `(?!${Zw})` : ""));
-	if (n.length === 0) return [];
-	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(eT)) for (r += tT(t); i.length < r.length;) i.push({
-		start: n,
-		end: n + t.length
-	});
-	let a = [];
-	for (let { 0: e, index: t } of r.matchAll(new RegExp(n.join("|"), "gu"))) {
-		let { start: n } = i[t], r = n <= (a.at(-1)?.end ?? -1) ? a.pop() : void 0;
-		a.push({
-			start: r?.start ?? n,
-			end: i[t + e.length - 1].end
-		});
-	}
-	return a;
-}
-export { i as Failure, eb as Meeting, r as SottoRoom, Ww as confirmSignIn, Jw as connectBot, Hw as connectMessaging, Xw as connectSignedUser, _y as isBot, $y as join, rT as locateMatches, rb as resetLinks };
+export { l as Failure, mS as Meeting, c as SottoRoom, MD as confirmSignIn, ID as connectBot, AD as connectMessaging, RD as connectSignedUser, Tx as isBot, pS as join, yT as locateMatches, _S as resetLinks };

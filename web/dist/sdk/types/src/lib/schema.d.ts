@@ -1319,6 +1319,7 @@ export interface Messaging {
         readonly "sender": string;
     };
     "ReadMark": {
+        readonly "follow"?: boolean;
         readonly "mentions"?: readonly (number)[] | null;
         readonly "read"?: number;
         readonly "thread"?: number;
@@ -1402,6 +1403,7 @@ export interface Messaging {
         readonly "sender": string;
     };
     "Unread": {
+        readonly "followed"?: readonly (number)[];
         readonly "mentions": readonly (Messaging["UnreadMention"])[];
         readonly "threads": readonly (Messaging["UnreadThread"])[];
     };

@@ -21,5 +21,7 @@ export declare class AudioSinks {
     chime(notesHz?: readonly number[]): Promise<void>;
     private add;
     private attachTrack;
+    /** A phone pauses audio for a call or a voice assistant, and does not say when that is over. */
+    private replayLater;
     private play;
 }

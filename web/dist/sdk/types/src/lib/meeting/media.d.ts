@@ -41,17 +41,24 @@ export interface EffectHooks {
     hideBackground(device: MediaStreamTrack, signal: AbortSignal): Promise<ProcessedTrack>;
 }
 export declare class LocalMedia {
+    private readonly unwatch;
     private readonly opened;
     private readonly opening;
     private readonly ended;
     private readonly effects;
     /** How often all was given back: what was asked for before that comes too late. */
     closings: number;
+    /** Called when `isInterrupted` changes. */
+    onInterruption?: (source: Input) => void;
+    /** Called when an interrupted source should be opened again. */
+    onStall?: (source: Input) => void;
     /** `ended` reports a track that the device or the user stopped. */
     constructor(ended: (source: Source) => void, effects?: EffectHooks);
     track(source: Source): MediaStreamTrack | null;
     /** The id of the device that is open, '' if none is. */
     device(source: Source): string;
+    /** Whether the system withholds the audio or video of an open device. */
+    isInterrupted(source: Source): boolean;
     /** Whether the open camera faces away from the user. Its self-view is not mirrored. */
     usesRearCamera(): boolean;
     /** The ID of a camera that faces the other way, or else of the next one in the list; '' if there is no other. */

@@ -72,6 +72,8 @@ export declare class Publishing {
     private obey;
     private settle;
     private start;
+    /** The others see an interrupted source as muted. It stays on, so that it resumes by itself. */
+    private reportInterruption;
     private stop;
     private startScreen;
     private stopScreen;

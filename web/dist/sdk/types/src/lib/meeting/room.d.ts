@@ -125,6 +125,8 @@ export declare class Room {
     restart(): Promise<void>;
     /** How large the tiles are, by their keys; those that are not there are not to be seen. */
     showing(sizes: ReadonlyMap<string, Shown>): void;
+    /** Tests the socket, which may have died silently while the page was hidden. */
+    checkConnection(): void;
     networkChanged(): void;
     /** Breaks the socket as a bad network would. For tests. */
     dropSocket(): void;

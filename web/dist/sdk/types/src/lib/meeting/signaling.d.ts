@@ -60,7 +60,7 @@ export declare class Signaling {
      * Resumes unless the socket shows life in time: a cut link closes no socket. Each failed probe in
      * a row doubles the timeout, so that a slow link can deliver a large frame.
      */
-    probe(timeoutMs: number): void;
+    probe(timeoutMs?: number): void;
     private extendTimeout;
     private get heartbeatMs();
     /** Ends the socket as a broken network would; the session resumes. For tests. */

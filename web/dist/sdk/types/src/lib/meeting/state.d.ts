@@ -31,6 +31,8 @@ export type Over = 'left' | 'removed' | 'ended' | 'replaced' | 'failed';
 export interface Own {
     on: boolean;
     busy: boolean;
+    /** While `on`: the system has paused the device, as for a telephone call. Turning the source on again reopens it. */
+    interrupted?: boolean;
     problem: MediaProblem | '';
     track: string;
 }
@@ -274,6 +276,8 @@ export type Action = {
     language: string;
 };
 export declare const chatKept = 500;
+/** The value of `devices` until the browser has listed them. */
+export declare const unlistedDevices: Devices;
 export declare function initialState(name: string, language: string, look?: Look): State;
 export declare function reduce(s: State, a: Action): State;
 /** Who wants to speak, in the order in which they raised their hands. */

@@ -11,7 +11,10 @@ export declare function retry<T>(operation: () => Promise<T>): Promise<T>;
 export declare class Transport {
     private readonly backend;
     private nonce;
+    /** Called when a watched request takes long enough to doubt the connection. */
+    onOverdue?: () => void;
     constructor(backend: Pick<Backend, 'origin' | 'agent'>);
+    watchRequest<T>(request: Promise<T>): Promise<T>;
     /** Sends a JSON request, with retries. */
     call<T = void>(method: string, path: string, body?: object): Promise<T>;
     /** Sends a JSON request once. */

@@ -1,2 +1,0 @@
-
-export{n as sendStoredChanges}from"./leases-D7Mb4cVo.js";

@@ -1,2 +1,0 @@
-
-import{_ as e,h as t,n}from"./playerdialog-Xo7OIjKq.js";import{An as r,En as i,Jn as a,nn as o}from"./index-CkJHuS-K.js";function s(s,c,l,u){r(a(i,{name:`recording-player`,title:s,children:a(n,{source:l?{id:c,openVideo:async n=>e.open(await t(c,!1),o(l),u,n),getFileKey:async()=>o(l)}:c,title:s})}))}export{s as playPostedRecording};

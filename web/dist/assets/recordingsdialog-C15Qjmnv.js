@@ -1,2 +1,0 @@
-
-import"./playerdialog-Xo7OIjKq.js";import{En as e,Jn as t,ur as n}from"./index-CkJHuS-K.js";import{n as r,t as i}from"./recordinglist-B5HPpfGF.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?t(e,{name:`recordings`,title:n(`recordings.title`),onClose:()=>a.dialog(``),children:t(i,{model:s})}):null}export{a as RecordingsDialog};

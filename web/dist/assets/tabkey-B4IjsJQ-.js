@@ -1,2 +1,0 @@
-
-import{jr as e,kr as t}from"./index-CkJHuS-K.js";var n=6e5,r=20,i=({room:e,breakout:t})=>`board.${e}.${t}`;function a(e){let r=JSON.parse(t(i(e))||`null`);return!r||Date.now()-r.savedAt>n?null:r.people.length<=1||e.people.length<=1||e.people.some(({id:e})=>r.people.includes(e))?r:null}var o=e=>t(i(e))!==``;function s(t,n){let a=t.people.slice(0,r).map(({id:e})=>e);e(i(t),n?JSON.stringify({...n,people:a,savedAt:Date.now()}):``)}export{a as n,s as r,o as t};
