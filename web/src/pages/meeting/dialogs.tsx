@@ -7,6 +7,7 @@ import type { State } from '../../lib/meeting/state';
 import { Dialog } from '../../ui/components/dialog';
 import { LoadError, lazy } from '../../ui/components/lazy';
 import { t } from '../../ui/i18n';
+import { ChatPanel } from './chat/lazy';
 import { EncryptionDialog } from './encryption/encryptiondialog';
 import { LeaveDialog } from './leave/leavedialog';
 import type { ViewProps } from './viewprops';
@@ -33,7 +34,7 @@ function usePreloadedDialogs({ app, state: { screen, room, role } }: ViewProps):
   const isInRoom = screen === 'preview' || screen === 'meeting';
   const mayManageRoom = isInRoom && Boolean(role === 'host' || app.account.state.user || hostToken(room));
   useLayoutEffect(() => {
-    if (isInRoom) for (const dialog of Object.values(secondaryDialogs)) void dialog.preload();
+    if (isInRoom) for (const view of [ChatPanel, ...Object.values(secondaryDialogs)]) void view.preload();
     if (mayManageRoom) void Promise.allSettled([import('./recordings/recordingsdialog'), import('./recordings/register'), import('./links/resetdialog')]);
   }, [isInRoom, mayManageRoom]);
 }

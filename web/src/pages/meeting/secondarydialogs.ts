@@ -4,6 +4,7 @@ export { BreakoutsDialog } from './breakouts/breakoutsdialog';
 export { CaptionsDialog } from './captions/dialog';
 export { Captions } from './captions/overlay';
 export { CaptionStrip } from './captions/strip';
+export { ChatPanel } from './chat/chatpanel';
 export { BackgroundDialog } from './effects/backgrounddialog';
 export { NetworkDialog } from './network/networkdialog';
 export { PollPanel } from './polls/pollpanel';

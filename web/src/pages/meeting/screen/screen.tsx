@@ -9,7 +9,7 @@ import { useStore } from '../../../ui/hooks';
 import { useScreen } from '../../../ui/screen';
 import { BreakoutStrip } from '../breakouts/breakoutstrip';
 import { CaptionStrip, Captions } from '../captions/lazy';
-import { ChatPanel } from '../chat/chatpanel';
+import { ChatPanel } from '../chat/lazy';
 import { ControlBar } from '../controls/controlbar';
 import { EncryptionStrip, LockButton, WithheldStrip } from '../encryption/indicators';
 import { ParticipantPanel } from '../participants/participantpanel';

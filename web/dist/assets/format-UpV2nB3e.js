@@ -1,2 +1,0 @@
-
-import{or as e,yr as t}from"./index--Uuo6OKB.js";import{t as n}from"./recordinglist-h6i5b0SI.js";var r=e=>new Date(e).toLocaleString(t(),{dateStyle:`medium`,timeStyle:`short`});function i(t,r){let i=Math.ceil(t),[a,o,s]=[Math.floor(i/3600),Math.floor(i/60)%60,i%60],c=(a?[a,o,s]:[o,s]).map((e,t)=>String(e).padStart(t?2:1,`0`)).join(`:`);return n(`recordings.details`,{duration:c,size:e(Math.max(.1,r/1e6),1)})}export{i as n,r as t};

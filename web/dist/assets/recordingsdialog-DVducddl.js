@@ -1,2 +1,0 @@
-
-import"./playerdialog-l4gx6PvD.js";import{Mn as e,er as t,gr as n}from"./index--Uuo6OKB.js";import{n as r,t as i}from"./recordinglist-ERZNAqhv.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?t(e,{name:`recordings`,title:n(`recordings.title`),onClose:()=>a.dialog(``),children:t(i,{model:s})}):null}export{a as RecordingsDialog};

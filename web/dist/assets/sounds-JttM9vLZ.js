@@ -1,2 +1,0 @@
-
-export{n as playSound}from"./sounds-D9_iM6q8.js";

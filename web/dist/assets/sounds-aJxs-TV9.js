@@ -1,0 +1,2 @@
+
+export{n as playSound}from"./sounds-JHiRo_m_.js";
