@@ -31,7 +31,7 @@ settings() {
 scope: sotto
 name: node$n
 restapi: {listen: "127.0.0.1:$(rest "$n")", connect_address: "127.0.0.1:$(rest "$n")"}
-# With etcd3, Patroni 3.0.2 can lose commits (docs/storage.md#database-failover).
+# With etcd3, Patroni 3.0.2 can lose commits (docs/operate/storage.md#database-failover).
 etcd: {host: "127.0.0.1:$base"}
 bootstrap:
   dcs:

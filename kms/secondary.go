@@ -9,7 +9,7 @@ import (
 
 const causeSecondary Cause = "a secondary KMS serves only its primary"
 
-// Router divides the requests between two KMSes of one domain (docs/kms.md#moving-to-a-new-kms).
+// Router divides the requests between two KMSes of one domain (docs/operate/kms.md#moving-to-a-new-kms).
 type Router interface {
 	// RouteRequest answers an authenticated request in out, or calls runLocally to do that.
 	RouteRequest(ctx context.Context, caller wire.Caller, r *wire.Request, out *wire.Response, runLocally func() error) error

@@ -9,7 +9,7 @@ import (
 )
 
 // SignIns withholds keys from a sign-in that an administrator could have made, until it is confirmed
-// (docs/kms.md#confirming-sign-ins). basis is the claim "unc" of the session's token.
+// (docs/operate/kms.md#confirming-sign-ins). basis is the claim "unc" of the session's token.
 type SignIns interface {
 	// CheckSignIn returns an error with wire.StatusUnconfirmed if the sign-in awaits confirmation.
 	CheckSignIn(ctx context.Context, caller wire.Caller, basis string) error

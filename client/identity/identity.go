@@ -200,7 +200,7 @@ func (c *Client) Appliance(way http.RoundTripper) http.RoundTripper {
 }
 
 // KeyService wraps a transport so that it authenticates KMS administration requests for a domain
-// (docs/kms.md), sent through an appliance's admin port. The proof covers the path and the body, so
+// (docs/operate/kms.md), sent through an appliance's admin port. The proof covers the path and the body, so
 // the appliance can neither alter nor forge a request. A request with a body must set GetBody.
 func (c *Client) KeyService(domain string, way http.RoundTripper) http.RoundTripper {
 	return proving{c, way, func(r *http.Request) (out dpop.Request, err error) {

@@ -22,7 +22,7 @@ const (
 	maxResponseSize  = 12 * responsePartSize
 )
 
-// ProviderSignIn describes a sign-in through the organization's identity provider (docs/sso.md).
+// ProviderSignIn describes a sign-in through the organization's identity provider (docs/administer/sso.md).
 type ProviderSignIn struct {
 	// Email is the address of the account. Its domain selects the provider.
 	Email string

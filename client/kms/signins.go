@@ -10,7 +10,7 @@ import (
 )
 
 // ErrUnconfirmed matches, with errors.Is, the refusal of a sign-in that awaits confirmation
-// (docs/kms.md#confirming-sign-ins). The same Client works as soon as it is confirmed.
+// (docs/operate/kms.md#confirming-sign-ins). The same Client works as soon as it is confirmed.
 var ErrUnconfirmed error = wire.Refuse(wire.StatusUnconfirmed, "the sign-in awaits confirmation")
 
 // ConfirmationCode returns the code with which an officer or another device confirms this sign-in,

@@ -12,7 +12,7 @@ import (
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
-// IsBot reports whether an account is a bot (docs/bots.md).
+// IsBot reports whether an account is a bot (docs/develop/bots.md).
 func IsBot(account string) bool { return wire.IsBot(account) }
 
 // SignInWithKey returns the Config.SignIn of a bot, whose key is Config.Key.

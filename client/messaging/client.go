@@ -1,4 +1,4 @@
-// Package messaging is the Go client of Sotto's end-to-end encrypted spaces (docs/messaging.md).
+// Package messaging is the Go client of Sotto's end-to-end encrypted spaces (docs/use/messaging.md).
 //
 // Call [Connect], then open a [Space] and send, or call [Client.Watch] for events.
 //

@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 )
 
-// Compliance calls the eDiscovery and archive services, and lists DLP alerts (docs/compliance.md).
+// Compliance calls the eDiscovery and archive services, and lists DLP alerts (docs/administer/compliance.md).
 // Its methods fail with the code "forbidden" unless the account has the role compliance, and with
 // ErrNoConsent unless the organization has enabled the service. Every call is audited.
 type Compliance struct{ client *Client }
@@ -23,7 +23,7 @@ func (c *Client) Compliance() Compliance { return Compliance{c} }
 // DiscoveryQuery selects records. They must meet all conditions that are set, and one item of each list.
 type DiscoveryQuery struct {
 	Matter  string    // reference for the audit log
-	Text    string    // keywords for the text and the file names (docs/compliance.md#keywords)
+	Text    string    // keywords for the text and the file names (docs/administer/compliance.md#keywords)
 	Senders []string  // accounts, or addresses, which select every account that has or last had them
 	Members []string  // likewise; selects the spaces that one of them is or was a member of
 	Spaces  []string  // IDs

@@ -39,7 +39,7 @@ func convertSource(s kmswire.Source) IncomingWebhook {
 }
 
 // IncomingWebhooks manages the incoming webhooks of a group of the account's own organization
-// (docs/incoming-webhooks.md). Changes need the right to change the members.
+// (docs/develop/incoming-webhooks.md). Changes need the right to change the members.
 type IncomingWebhooks struct {
 	space   *Space
 	sources kms.Sources

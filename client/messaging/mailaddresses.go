@@ -32,7 +32,7 @@ func convertMailSource(s kmswire.Source) MailAddress {
 }
 
 // MailAddresses manages the mail addresses of a group of the account's own organization
-// (docs/incoming-mail.md). Changes need the right to change the members.
+// (docs/operate/incoming-mail.md). Changes need the right to change the members.
 type MailAddresses struct {
 	space   kmswire.ID
 	sources kms.MailSources

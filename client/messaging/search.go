@@ -10,7 +10,7 @@ import (
 )
 
 // Query selects the messages that have all words of Text, in any inflection or as the beginning
-// of a word, and all its quoted phrases (docs/messaging.md#search). A word such as @kim also
+// of a word, and all its quoted phrases (docs/use/messaging.md#search). A word such as @kim also
 // matches the mentions of the people whom the directory finds for it. OR separates alternatives,
 // and -word excludes messages.
 type Query struct {

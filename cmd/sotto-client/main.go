@@ -1,5 +1,5 @@
 // Command sotto-client serves the web client that it embeds on a loopback port, and forwards that
-// client's API requests to a remote appliance, which thus supplies no code (docs/sotto-client.md).
+// client's API requests to a remote appliance, which thus supplies no code (docs/use/sotto-client.md).
 package main
 
 import (

@@ -63,7 +63,7 @@ func TestPortCollisionIsReportedBeforeStart(t *testing.T) {
 		}
 	}
 	taken := regexp.MustCompile(`(gateway_listen = "|--(gateway-)?listen[ =]|\nlisten = "|such as ):844[45]\b`)
-	for _, page := range must.Get(filepath.Glob("../../docs/*.md"))(t) {
+	for _, page := range must.Get(filepath.Glob("../../docs/*/*.md"))(t) {
 		if example := taken.Find(must.Get(os.ReadFile(page))(t)); example != nil {
 			t.Errorf("%s uses the admin or cluster port: %s", page, example)
 		}

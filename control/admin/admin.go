@@ -159,7 +159,7 @@ func newAPI(cfg Config, log *slog.Logger) (*httpapi.API, adminaccess.Routes) {
 	api := httpapi.New(httpapi.Config{
 		Title: "Sotto admin API", DescriptionPath: "/admin/v1/openapi.json",
 		Description: "Manages a Sotto installation. A request carries an admin token as `Authorization: Bearer …`, or an account's cloud token " +
-			"with a DPoP proof. `x-permission` names the permission that an operation requires; see docs/admin-access.md.",
+			"with a DPoP proof. `x-permission` names the permission that an operation requires; see docs/operate/admin-access.md.",
 	})
 	routes := adminaccess.Routes{{Pattern: "GET /openapi.json", Operation: "describe-api", Permission: adminaccess.Authenticated}}
 	api.OpenAPI().OnAddOperation = append(api.OpenAPI().OnAddOperation, func(_ *huma.OpenAPI, op *huma.Operation) { routes.Add(op) })

@@ -28,7 +28,7 @@ func (r *release) writeClient(system, arch string) error {
 	if err != nil {
 		return err
 	}
-	entries, err := r.readTracked("LICENSE", "docs/sotto-client.md")
+	entries, err := r.readTracked("LICENSE", "docs/use/sotto-client.md")
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-# Prometheus alert rules for Sotto; see docs/monitoring.md.
+# Prometheus alert rules for Sotto; see docs/operate/monitoring.md.
 # critical: users are affected or data is at risk. warning: act within a day. info: no action may be needed.
 groups:
   - name: sotto-critical
@@ -60,7 +60,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Running meetings would not survive the loss of a node."
-          description: "sotto ctl cluster status says why. Kubernetes does not replace the pod of a dead machine: see docs/kubernetes.md."
+          description: "sotto ctl cluster status says why. Kubernetes does not replace the pod of a dead machine: see docs/operate/kubernetes.md."
       - alert: SottoSIPFraud
         expr: increase(sotto_sip_fraud_blocks_total[10m]) > 0
         labels: {severity: critical}

@@ -261,7 +261,7 @@ tests:
         eval_time: 6m
         exp_alerts:
           - exp_labels: {severity: critical}
-            exp_annotations: {summary: "Running meetings would not survive the loss of a node.", description: "sotto ctl cluster status says why. Kubernetes does not replace the pod of a dead machine: see docs/kubernetes.md."}
+            exp_annotations: {summary: "Running meetings would not survive the loss of a node.", description: "sotto ctl cluster status says why. Kubernetes does not replace the pod of a dead machine: see docs/operate/kubernetes.md."}
   - name: SottoMeetingsUnprotected is quiet
     interval: 1m
     input_series:

@@ -80,7 +80,7 @@ type Copies interface {
 }
 
 // DeviceList is a verifier's copy of the list of signed-in devices, by which a cut-off site admits
-// users (docs/sites.md). It is empty until Load.
+// users (docs/operate/sites.md). It is empty until Load.
 type DeviceList struct {
 	follower   *Follower
 	isOutdated atomic.Bool // a policy has changed

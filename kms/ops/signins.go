@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// SignIns lets officers confirm sign-ins (docs/kms.md#confirming-sign-ins).
+// SignIns lets officers confirm sign-ins (docs/operate/kms.md#confirming-sign-ins).
 type SignIns interface {
 	// ListWaiting returns the newest sign-ins that await confirmation.
 	ListWaiting(ctx context.Context) ([]WaitingSignIn, error)

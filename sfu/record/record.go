@@ -1,5 +1,5 @@
 // Package record writes a conference's published tracks to disk: one file per track, and a manifest
-// that lists each track's publisher, start time, time alignment and gaps (docs/recording.md#recording).
+// that lists each track's publisher, start time, time alignment and gaps (docs/use/recording.md#recording).
 //
 // Create a [Recorder] with [New] and call [Recorder.Start]. Each recording reads packets from the
 // rings of package tap in its own goroutine.

@@ -44,7 +44,7 @@ test('the example of the manual works with a key from the console', options, asy
   await lab.run('ctl', 'policy', 'set', '--no-guests')
 
   Object.assign(process.env, { SOTTO_URL: lab.server.url, SOTTO_API_KEY: key, NODE_TLS_REJECT_UNAUTHORIZED: '0' })
-  const [, example] = /```js\n(import \{ SignJWT[^]*?)```/.exec(readFileSync(join(root, 'docs/integrating.md'), 'utf8'))
+  const [, example] = /```js\n(import \{ SignJWT[^]*?)```/.exec(readFileSync(join(root, 'docs/develop/integrating.md'), 'utf8'))
   backEnd = await import(`data:text/javascript,${encodeURIComponent(example.replace("'jose'", JSON.stringify(import.meta.resolve('jose'))))}`)
   room = await backEnd.createRoom()
   ann = await open('Ann', `${lab.server.url}/m/${room}#token=${await backEnd.signToken({ room, name: 'Ann', role: 'host' })}`, 523)

@@ -11,7 +11,7 @@ import { needsTool } from './require.mjs'
 import { buildRig, startRig } from './rig.mjs'
 
 function startCaddy(scratch, { url, cert, key, nodes }) {
-  const [, recipe] = /```caddyfile\n(.*?)```/s.exec(readFileSync(join(root, 'docs/cluster.md'), 'utf8'))
+  const [, recipe] = /```caddyfile\n(.*?)```/s.exec(readFileSync(join(root, 'docs/operate/cluster.md'), 'utf8'))
   const site = recipe.replace('meet.example.org {', `https://:${new URL(url).port} {\ntls ${cert} ${key}`).replace('/etc/caddy/sotto-ca.pem', cert)
     .replaceAll('meet.example.org', 'localhost').replaceAll(/10\.0\.0\.(\d)/g, (_, n) => nodes[`n${n}`].address)
   writeFileSync(join(scratch, 'Caddyfile'), `{\nadmin off\nauto_https off\n}\n${site}`)

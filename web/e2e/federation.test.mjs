@@ -23,7 +23,7 @@ let browser
 const output = join(root, 'web/e2e/out')
 const screenshot = ({ page }, name, directory = output) => page.screenshot({ path: join(directory, `${name}.png`), animations: 'disabled' })
 
-// The steps of docs/federation.md.
+// The steps of docs/administer/federation.md.
 before(async () => {
   mkdirSync(output, { recursive: true });
   // Push needs the full Chromium, and a certificate without errors.

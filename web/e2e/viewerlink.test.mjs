@@ -1,4 +1,4 @@
-// Encrypted viewer links with real browsers (docs/broadcasts.md).
+// Encrypted viewer links with real browsers (docs/use/broadcasts.md).
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'

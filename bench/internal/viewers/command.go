@@ -1,5 +1,5 @@
 // Package viewers is `sotto bench broadcast`: it connects viewers to the encrypted viewer link of one
-// meeting, and measures the server's cost and the delivery of keys. docs/broadcasts.md describes the
+// meeting, and measures the server's cost and the delivery of keys. docs/use/broadcasts.md describes the
 // method.
 //
 // The server is a child process. Nothing is left running when Run returns.

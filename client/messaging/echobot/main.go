@@ -1,4 +1,4 @@
-// Echobot is an example bot (docs/bots.md). It repeats each message that mentions it, and each direct
+// Echobot is an example bot (docs/develop/bots.md). It repeats each message that mentions it, and each direct
 // message.
 package main
 

@@ -42,7 +42,7 @@ The default data directory of root.
 .I /var/lib/sotto\-services
 The directories of the services that have their own systemd units.
 .SH SEE ALSO
-The manual in \fI/usr/share/doc/sotto/docs\fR, starting with \fIinstall.md\fR.
+The manual in \fI/usr/share/doc/sotto/docs\fR, starting with \fIREADME.md\fR.
 `)
 	_, err := io.WriteString(parsed.Stdout, page.String())
 	return err

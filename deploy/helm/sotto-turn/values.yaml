@@ -1,4 +1,4 @@
-# See docs/turn.md. image.repository and secretName are required.
+# See docs/operate/turn.md. image.repository and secretName are required.
 
 image:
   repository: ""

@@ -1,4 +1,4 @@
-# See docs/kubernetes.md. url and image.repository are required, and domain unless accounts are off.
+# See docs/operate/kubernetes.md. url and image.repository are required, and domain unless accounts are off.
 
 url: ""      # such as https://meet.example.org
 domain: ""   # of your users' email addresses; it cannot be changed later

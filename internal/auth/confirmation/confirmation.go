@@ -1,5 +1,5 @@
 // Package confirmation defines the token claim in which the identity service tells the KMS which
-// changes by an administrator a sign-in depends on (docs/kms.md#confirming-sign-ins).
+// changes by an administrator a sign-in depends on (docs/operate/kms.md#confirming-sign-ins).
 //
 // The identity service records where each credential came from, and does not know what is confirmed.
 // The KMS stores the confirmed codes, and calls [Basis.FindUnconfirmed].

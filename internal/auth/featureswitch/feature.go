@@ -1,5 +1,5 @@
 // Package featureswitch names the features that an organisation can turn off for its users
-// (docs/policy.md). The identity service resolves the switches, and each server enforces
+// (docs/administer/policy.md). The identity service resolves the switches, and each server enforces
 // those of its own features.
 package featureswitch
 

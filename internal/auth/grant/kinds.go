@@ -1,6 +1,6 @@
 package grant
 
-// Kind is a type of credential. Its values are stored. Each needs a row in docs/access.md and in the
+// Kind is a type of credential. Its values are stored. Each needs a row in docs/administer/access.md and in the
 // table of internal/tests/accesstest, which finds the constants in this file.
 type Kind string
 

@@ -22,7 +22,7 @@ import (
 // Permission allows a group of operations.
 type Permission string
 
-// The permissions. docs/admin-access.md describes them.
+// The permissions. docs/operate/admin-access.md describes them.
 const (
 	StatusRead         Permission = "status:read"
 	ConfigRead         Permission = "config:read"

@@ -42,7 +42,7 @@ type Token struct {
 	LastUsedAt time.Time `json:"lastUsedAt,omitzero" required:"false" doc:"Accurate to a minute; absent if the token has never been used."`
 
 	Grant string      `json:"grant" required:"false" doc:"ID of the token's grant."`
-	Ended grant.Cause `json:"ended,omitempty" doc:"Why the token is refused although it has not expired; see docs/access.md."`
+	Ended grant.Cause `json:"ended,omitempty" doc:"Why the token is refused although it has not expired; see docs/administer/access.md."`
 }
 
 // TokenTable stores named tokens by the hashes of their secrets. A search returns one token or none.

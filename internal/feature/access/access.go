@@ -1,5 +1,5 @@
 // Package access stores the appliance's grants and decides whether a credential has ended
-// (docs/access.md).
+// (docs/administer/access.md).
 //
 // Call [Open], and give the [Grants] to the features as their grant.Authority.
 //

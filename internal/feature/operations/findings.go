@@ -53,7 +53,7 @@ func listSetupFindings(cfg config.Config, dir string, services supervisor.Descri
 		})
 	}
 	if kms := datadir.KMS(dir); hasSealKey && !store.Remote(cfg.KMS.Database) && isSealKeyBesideData(kms) {
-		remedy := "mount another file system, such as a secret volume, at its directory, or use key shares (docs/kms.md)"
+		remedy := "mount another file system, such as a secret volume, at its directory, or use key shares (docs/operate/kms.md)"
 		if datadir.IsSeparated(dir) {
 			remedy = "keep a copy elsewhere, and run `sotto setup seal-key protect`"
 		}

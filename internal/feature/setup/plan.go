@@ -232,7 +232,7 @@ func (p *plan) validateConfig(file *configFile) error {
 		return errors.New("the configuration names a database, which may hold an installation; " +
 			"remove those keys, and run `sotto setup databases` afterwards")
 	case c.KMS.Sealed || c.Cluster.WitnessOnly || cmp.Or(c.KMS.Socket, c.KMS.RelayTokenFile, c.Identity.RelayTokenFile) != "":
-		return errors.New("a witness, a sealed KMS and services on other machines are set up by hand; see docs/install.md")
+		return errors.New("a witness, a sealed KMS and services on other machines are set up by hand; see docs/operate/install.md")
 	}
 	return nil
 }

@@ -135,9 +135,9 @@ func TestDomains(t *testing.T) {
 func TestProxyRecipesMatchManual(t *testing.T) {
 	printed := formatProxyRecipes(must.Get(parseHost("meet.example.org"))(t), "127.0.0.1:8443")
 	for _, language := range []string{"nginx", "caddyfile"} {
-		_, rest, found := strings.Cut(string(must.Get(os.ReadFile("../../../docs/tls.md"))(t)), "```"+language+"\n")
+		_, rest, found := strings.Cut(string(must.Get(os.ReadFile("../../../docs/operate/tls.md"))(t)), "```"+language+"\n")
 		if recipe, _, _ := strings.Cut(rest, "```"); !found || !strings.Contains(printed, recipe) {
-			t.Errorf("the %s recipe differs from docs/tls.md:\n%s", language, printed)
+			t.Errorf("the %s recipe differs from docs/operate/tls.md:\n%s", language, printed)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 )
 
-// proxyRecipes are those of docs/tls.md. The arguments are the authority, host and port of the public
+// proxyRecipes are those of docs/operate/tls.md. The arguments are the authority, host and port of the public
 // URL, and Sotto's listen address.
 const proxyRecipes = `
 Sotto is not reachable until your web server passes requests to it.
@@ -60,7 +60,7 @@ For Caddy, add this to /etc/caddy/Caddyfile, and reload:
 }
 `
 
-const proxyHint = "if that is a web server, add --behind-proxy: Sotto then runs behind it, and setup prints the lines for nginx and Caddy (docs/tls.md#reverse-proxies)"
+const proxyHint = "if that is a web server, add --behind-proxy: Sotto then runs behind it, and setup prints the lines for nginx and Caddy (docs/operate/tls.md#reverse-proxies)"
 
 func formatProxyRecipes(public *url.URL, listen string) string {
 	return fmt.Sprintf(proxyRecipes, public.Host, public.Hostname(), cmp.Or(public.Port(), "443"), listen)

@@ -1,5 +1,5 @@
 // Package pilot lets two KMSes serve one domain while an organization moves from one to the other
-// (docs/kms.md#moving-to-a-new-kms). Clients reach the primary, which forwards the requests for
+// (docs/operate/kms.md#moving-to-a-new-kms). Clients reach the primary, which forwards the requests for
 // objects that it does not hold to the secondary.
 //
 // Guarantees:

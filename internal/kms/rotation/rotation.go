@@ -1,5 +1,5 @@
 // Package rotation replaces the master keys of a KMS on a schedule: the root key and the
-// key-encryption keys (docs/kms.md#rotating-keys).
+// key-encryption keys (docs/operate/kms.md#rotating-keys).
 //
 // Guarantees:
 //   - The new keys, the audit record and the start of the next period are one transaction, so a

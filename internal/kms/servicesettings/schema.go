@@ -1,5 +1,5 @@
 // Package servicesettings stores the settings of the services that send plaintext to another system
-// (docs/kms.md#service-settings). A service declares a [Schema] and calls [Fetch].
+// (docs/operate/kms.md#service-settings). A service declares a [Schema] and calls [Fetch].
 //
 // Guarantees:
 //   - The settings are in the KMS, so the appliance can neither read nor change them.

@@ -1,5 +1,5 @@
 // Package signin withholds keys from sign-ins that an administrator could have made, until an officer
-// or another device of the account confirms them (docs/kms.md#confirming-sign-ins).
+// or another device of the account confirms them (docs/operate/kms.md#confirming-sign-ins).
 //
 // Pass the result of [New] to kms.New and ops.New.
 //

@@ -28,7 +28,7 @@ func (l *Lab) Email(name string) string {
 	return strings.ToLower(name) + "@" + l.Domain
 }
 
-// Federate makes installations from StartOrganization each other's peers, as docs/federation.md
+// Federate makes installations from StartOrganization each other's peers, as docs/administer/federation.md
 // describes, and restarts them. Their contact policies still block each other.
 func Federate(ctx context.Context, labs ...*Lab) error {
 	var (

@@ -39,7 +39,7 @@ type Cluster struct {
 	dir string
 }
 
-// serverConfig selects version 2 of etcd's API; docs/storage.md#database-failover says why.
+// serverConfig selects version 2 of etcd's API; docs/operate/storage.md#database-failover says why.
 const serverConfig = `scope: sotto
 name: db%[1]d
 restapi: {listen: "%[2]s:8008", connect_address: "%[2]s:8008"}

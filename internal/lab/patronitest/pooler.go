@@ -13,7 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
-// poolerConfig has the timeouts of docs/storage.md#postgresql.
+// poolerConfig has the timeouts of docs/operate/storage.md#postgresql.
 const poolerConfig = `[databases]
 * = host=%s user=postgres
 [pgbouncer]

@@ -45,7 +45,7 @@ export const exclusive = ['meeting.test.mjs']`,
 		{"internal/feature/sip", "", "sfu", "internal/lab/tones", "-"},
 		{"internal/feature/messaging", "", "", "", "-"},
 		{"internal/tests/phonetest", "", "", "internal/lab/suite", "suite.Require(t, suite.SIP)"},
-		{"internal/tests/turntest", "", "", "internal/lab/suite", `if suite.Selected(suite.TURN) { read("docs/turn.md") }`},
+		{"internal/tests/turntest", "", "", "internal/lab/suite", `if suite.Selected(suite.TURN) { read("docs/operate/turn.md") }`},
 	} {
 		listed := listedPackage{ImportPath: modulePrefix + p.dir, Name: p.name, Imports: qualify(p.imports), XTestImports: qualify(p.testImports)}
 		if p.tests != "" {
@@ -63,7 +63,7 @@ func TestFindAffected(t *testing.T) {
 	for changed, want := range map[string]string{
 		"":                                 "",
 		"Makefile":                         "",
-		"docs/turn.md":                     "turntest",
+		"docs/operate/turn.md":                     "turntest",
 		"sfu/a_test.go":                    "sfu",
 		"sfu/testdata/a.bin":               "sfu",
 		"internal/lab/tones/a.go":          "sip",

@@ -16,7 +16,7 @@ A reverse proxy must also connect with HTTPS:
   nginx    proxy_pass https://HOST:PORT;
   Caddy    reverse_proxy https://HOST:PORT
   HAProxy  server sotto HOST:PORT ssl
-The manual has complete examples: docs/tls.md, "Reverse proxies".
+The manual has complete examples: docs/operate/tls.md, "Reverse proxies".
 `
 
 // The rest of a request is discarded within these limits, because closing a socket with unread data

@@ -1,5 +1,5 @@
 // Package localcopy keeps on a node's disk what its site needs while it is cut off from the database
-// (docs/sites.md). A copy is a JSON value with the time at which it was current, under AES-256-GCM.
+// (docs/operate/sites.md). A copy is a JSON value with the time at which it was current, under AES-256-GCM.
 //
 // Guarantees:
 //   - Read returns no copy that is damaged, expired, from the future or of another name.

@@ -82,7 +82,7 @@ func TestTrustedProxyNamesTheClient(t *testing.T) {
 // readRecipe returns the first code block of a language in the manual's section on reverse proxies,
 // with the given pairs of text replaced.
 func readRecipe(t *testing.T, language string, replacements ...string) string {
-	_, section, _ := strings.Cut(string(must.Get(os.ReadFile("../../../docs/tls.md"))(t)), "\n## Reverse proxies\n")
+	_, section, _ := strings.Cut(string(must.Get(os.ReadFile("../../../docs/operate/tls.md"))(t)), "\n## Reverse proxies\n")
 	_, recipe, _ := strings.Cut(section, "```"+language+"\n")
 	recipe, _, _ = strings.Cut(recipe, "```")
 	for i := 0; i < len(replacements); i += 2 {

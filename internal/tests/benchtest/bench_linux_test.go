@@ -87,7 +87,7 @@ func writeFile(t *testing.T, data []byte) string {
 	return file
 }
 
-// saveCredential redirects the output of a ctl command to a file, as docs/load-testing.md does.
+// saveCredential redirects the output of a ctl command to a file, as docs/operate/load-testing.md does.
 func saveCredential(t *testing.T, node *lab.Node, args ...string) string {
 	code, stdout, stderr := lab.Run(t, append([]string{"ctl", "--data", node.DataDir}, args...)...)
 	if code != 0 {

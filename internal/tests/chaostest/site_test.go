@@ -89,7 +89,7 @@ func readFile(t *testing.T, path ...string) string {
 
 // readPatroniSettings returns the settings that the manual recommends.
 func readPatroniSettings(t *testing.T) string {
-	_, section, _ := strings.Cut(readFile(t, suite.Root(t), "docs/storage.md"), "### Database failover")
+	_, section, _ := strings.Cut(readFile(t, suite.Root(t), "docs/operate/storage.md"), "### Database failover")
 	_, block, _ := strings.Cut(section, "```yaml\n")
 	settings, _, found := strings.Cut(block, "```")
 	if !found {

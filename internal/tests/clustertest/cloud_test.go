@@ -93,7 +93,7 @@ func forwardTCP(t *testing.T, n *lab.Node, address string) {
 
 // readBalancerSettings returns the [server] table that the manual gives the nodes behind HAProxy.
 func readBalancerSettings(t *testing.T) string {
-	_, rest, _ := strings.Cut(string(must.Get(os.ReadFile(filepath.Join(suite.Root(t), "docs/cluster.md")))(t)), "[server]\n")
+	_, rest, _ := strings.Cut(string(must.Get(os.ReadFile(filepath.Join(suite.Root(t), "docs/operate/cluster.md")))(t)), "[server]\n")
 	table, _, _ := strings.Cut(rest, "```")
 	return "[server]\n" + table
 }

@@ -28,7 +28,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 )
 
-// twoSites is the installation of the runbook in docs/sites.md.
+// twoSites is the installation of the runbook in docs/operate/sites.md.
 type twoSites struct {
 	*lab.Lab
 	t        *testing.T
@@ -93,7 +93,7 @@ func (s *twoSites) awaitServices(nodes ...*lab.Node) {
 // followRunbook runs the commands under a heading, each on the hosts that its comment names.
 func (s *twoSites) followRunbook(heading string) (output string) {
 	s.t.Helper()
-	_, section, _ := strings.Cut(string(must.Get(os.ReadFile("../../../docs/sites.md"))(s.t)), "\n### "+heading+"\n")
+	_, section, _ := strings.Cut(string(must.Get(os.ReadFile("../../../docs/operate/sites.md"))(s.t)), "\n### "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n##")
 	steps := regexp.MustCompile("(?m)^# on (.+)\n([^#`]+)").FindAllStringSubmatch(section, -1)
 	if len(steps) == 0 {

@@ -35,7 +35,7 @@ func TestXMPPGatewaySurvivesPowerLoss(t *testing.T) {
 func TestProxyDisconnectsFailedXMPPGateway(t *testing.T) {
 	suite.Require(t, suite.Services)
 	needNamespaces(t)
-	_, config, _ := strings.Cut(string(must.Get(os.ReadFile("../../../docs/xmpp.md"))(t)), "```haproxy\n")
+	_, config, _ := strings.Cut(string(must.Get(os.ReadFile("../../../docs/operate/xmpp.md"))(t)), "```haproxy\n")
 	config, _, _ = strings.Cut(config, "```")
 	log := checkXMPPFailover(t, func(server *prosodytest.Server) []string { return server.StartProxy(config) })
 	if strings.Contains(log, "Replaced by a new connection") {

@@ -225,7 +225,7 @@ var metricSections = []struct{ prefix, title, note string }{
 	{"serve sotto_inbound_", "Incoming webhooks and mail", "Present if the inbound service runs. A service on another machine serves these at `/metrics` on `ops.sock`."},
 	{"serve sotto_captions_", "Captions connector", "Present if `captions.connector` is set. A separate connector serves these at `/metrics` on `captions.sock`."},
 	{"serve sotto_messaging_", "Messaging", "Present if messaging is on."},
-	{"serve sotto_cluster_", "Cluster", "Present on the members of a [cluster](../cluster.md)."},
+	{"serve sotto_cluster_", "Cluster", "Present on the members of a [cluster](../operate/cluster.md)."},
 	{"serve sotto_cascade_", "Meetings on several nodes", "Present on the members of a cluster."},
 	{"kms ", "Key service", "The KMS process serves these at `/metrics` on its operator socket, `ops.sock`."},
 	{"identity ", "Identity service", "The identity service serves these at `/metrics` on its operator socket, `admin.sock`."},

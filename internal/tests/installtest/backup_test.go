@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// TestBackupManual follows docs/backup.md under systemd. Backups begin when their
+// TestBackupManual follows docs/operate/backup.md under systemd. Backups begin when their
 // directory appears, and one command restores the configuration and every service.
 func TestBackupManual(t *testing.T) {
 	m, _ := installPackage(t)
@@ -27,18 +27,18 @@ func TestBackupManual(t *testing.T) {
 	const recording = "/srv/recordings/20260301T120000Z-aaaaaaaaaaaaaaaa"
 	m.run("runuser -u sotto -- sh -c 'umask 077; mkdir -p " + recording + "; echo audio > " + recording + "/audio.ogg'")
 	m.run("echo '# edited while running' >> " + configFile)
-	t.Log(m.run(readBlock(t, "backup.md", "# to every destination")))
+	t.Log(m.run(readBlock(t, "operate/backup.md", "# to every destination")))
 	t.Log(m.run(readBlock(t, "reference/backups.md", "sotto backup --directory")))
-	m.run("cd /root; {\n" + readBlock(t, "backup.md", "sotto recovery-kit") + "} > new; mv new recovery-kit.txt")
+	m.run("cd /root; {\n" + readBlock(t, "operate/backup.md", "sotto recovery-kit") + "} > new; mv new recovery-kit.txt")
 	const describeFiles = "set -- " + configFile + " /etc/default/sotto /var/lib/sotto-services/*/service.key " + recording +
 		"/*; sha256sum ${*/service.key/public-keys.json}; stat -c '%U:%G %a' $*" // a restore encrypts the private keys
 	before := m.run(describeFiles)
 
-	restore := readBlock(t, "backup.md", "sotto restore --kit")
+	restore := readBlock(t, "operate/backup.md", "sotto restore --kit")
 	for _, command := range []string{restore, "sotto restore --kit - --from sotto-backup < recovery-kit.txt"} {
 		m.run("systemctl disable sotto; systemctl stop sotto 'sotto@*'; rm -r /srv/recordings /var/lib/sotto /var/lib/sotto-services /etc/default/sotto\n" +
 			"cat /root/placeholder > " + configFile)
-		m.run("cd /root; " + readBlock(t, "backup.md", "sotto restore --verify"))
+		m.run("cd /root; " + readBlock(t, "operate/backup.md", "sotto restore --verify"))
 		t.Log(m.run("cd /root; " + command))
 		m.await(describeFiles, before)
 		awaitAdmin(t, "/readyz", "kms: ready", "identity: ready", "sip: ")

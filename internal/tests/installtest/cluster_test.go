@@ -38,7 +38,7 @@ func bootClusterMachines(t *testing.T) (nodes []*machine, shared string) {
 	return nodes, shared
 }
 
-// TestDebianCluster follows docs/cluster.md from one node with data to three with all services (TD9).
+// TestDebianCluster follows docs/operate/cluster.md from one node with data to three with all services (TD9).
 func TestDebianCluster(t *testing.T) {
 	nodes, shared := bootClusterMachines(t)
 	first, second, third := nodes[0], nodes[1], nodes[2]
@@ -64,8 +64,8 @@ func TestDebianCluster(t *testing.T) {
 	first.run(`for o in first second; do sotto kms officers add $o > /root/$o; done
 		for o in first second; do sotto content enable search --officer-file /root/$o; done`)
 
-	first.configure(strings.ReplaceAll(readBlock(t, "cluster.md", "files_bucket"), "s3.example.net", "127.0.0.1:9")) // no upload is made
-	create, join, status := readBlock(t, "cluster.md", "setup databases"), readBlock(t, "cluster.md", "setup join"), readBlock(t, "cluster.md", "N+1 holds")
+	first.configure(strings.ReplaceAll(readBlock(t, "operate/cluster.md", "files_bucket"), "s3.example.net", "127.0.0.1:9")) // no upload is made
+	create, join, status := readBlock(t, "operate/cluster.md", "setup databases"), readBlock(t, "operate/cluster.md", "setup join"), readBlock(t, "operate/cluster.md", "N+1 holds")
 	if commands := strings.Count(strings.TrimSpace(create)+"\n"+strings.Repeat(strings.TrimSpace(join)+"\n", 2)+strings.TrimSpace(status), "\n") + 1; commands > 10 {
 		t.Errorf("the manual needs %d commands", commands)
 	}
@@ -132,7 +132,7 @@ func TestDebianCluster(t *testing.T) {
 func checkClusterMaintenance(t *testing.T, first, second *machine) {
 	const seeds = "/var/lib/sotto-services/{kms/static-seed,identity/seed}"
 	second.run("systemctl stop sotto 'sotto@*'; rm " + seeds)
-	for line := range strings.Lines(readBlock(t, "cluster.md", "kms invite")) {
+	for line := range strings.Lines(readBlock(t, "operate/cluster.md", "kms invite")) {
 		remote, local, _ := strings.Cut(strings.TrimPrefix(line, "ssh node1 "), "|")
 		first.run(remote + "> /mnt/test/bundle")
 		second.run("cat /mnt/test/bundle |" + local)
@@ -141,7 +141,7 @@ func checkClusterMaintenance(t *testing.T, first, second *machine) {
 	second.await("sotto kms state; sotto ctl users list; grep -c sotto-encrypted "+seeds, email, "static-seed:1", "/seed:1")
 	first.await("sotto ctl cluster status", "N+1 holds")
 
-	drain, status, _ := strings.Cut(readBlock(t, "cluster.md", "node drain"), "\n")
+	drain, status, _ := strings.Cut(readBlock(t, "operate/cluster.md", "node drain"), "\n")
 	first.run(drain)
 	first.await(status, "draining")
 	second.run("systemctl restart sotto")

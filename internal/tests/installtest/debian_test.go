@@ -31,7 +31,7 @@ func installPackage(t *testing.T) (m *machine, shared string) {
 	shared = t.TempDir()
 	run(t, "cp", deb, shared)
 	m = bootMachine(t, shared, nil)
-	m.run("cd /mnt/test\n" + strings.ReplaceAll(readBlock(t, "install.md", "apt install"), "apt install", "apt-get -y install"))
+	m.run("cd /mnt/test\n" + strings.ReplaceAll(readBlock(t, "operate/install.md", "apt install"), "apt install", "apt-get -y install"))
 	return m, shared
 }
 
@@ -59,7 +59,7 @@ func awaitAdmin(t *testing.T, path string, parts ...string) {
 	})
 }
 
-// TestDebianPackage follows docs/install.md on a fresh machine, and then operates the installation
+// TestDebianPackage follows docs/operate/install.md on a fresh machine, and then operates the installation
 // until its removal (rows C18, TD9, TR5).
 func TestDebianPackage(t *testing.T) {
 	m, shared := installPackage(t)
@@ -78,7 +78,7 @@ func TestDebianPackage(t *testing.T) {
 	m.configure(strings.ReplaceAll(ca.TOML(), ca.DirectoryRootFile, "/etc/sotto/acme.pem") +
 		fmt.Sprintf("\n[backup]\nkeys = [%q]\nto = [\"/var/backups/sotto\"]\n[recording]\nenabled = true\nconnector = true\n", backupKey.Recipient()) +
 		"[sip]\nenabled = true\n")
-	m.run(readBlock(t, "install.md", "systemctl enable"))
+	m.run(readBlock(t, "operate/install.md", "systemctl enable"))
 	s := server{t, netns.Address.String() + ":443", ca.Roots}
 	must.Eventually(t, func() error {
 		_, err := ca.FetchCertificate(t.Context(), s.address, hostName)
@@ -87,7 +87,7 @@ func TestDebianPackage(t *testing.T) {
 	services := []string{"kms: ready", "identity: ready", "recorder: ready", "sip: ready"}
 	awaitAdmin(t, "/readyz", services...)
 	ownerToken := m.run("cat /var/lib/sotto/owner-token")
-	must.Succeed(t, contains(m.run(readBlock(t, "install.md", "owner-token")), ownerToken))
+	must.Succeed(t, contains(m.run(readBlock(t, "operate/install.md", "owner-token")), ownerToken))
 	held := s.holdMeeting(ownerToken)
 	key := s.createAccountAndKey(m.run("sotto ctl -json organisations list"))
 
@@ -177,7 +177,7 @@ func checkTools(m *machine) {
 			sotto $service backup -output ${service:-core}.age -passphrase-file phrase
 		done
 		sotto restore -from . -passphrase-file phrase -verify`)
-	m.t.Log(m.run(readBlock(m.t, "install.md", "sotto doctor")))
+	m.t.Log(m.run(readBlock(m.t, "operate/install.md", "sotto doctor")))
 	if files := m.run("find /var/lib/sotto /var/lib/sotto-services/* -user root ! -name backup-signing-seed"); files != "" {
 		m.t.Errorf("the commands have left files that belong to root: %s", files)
 	}
@@ -208,9 +208,9 @@ func TestPackageAdoptsData(t *testing.T) {
 // TestUnitsFromTarball installs the units as the manual says for other distributions.
 func TestUnitsFromTarball(t *testing.T) {
 	m := bootMachine(t, unpackTarball(t, "systemd-nspawn", "nsenter"), nil)
-	m.run("cd /mnt/test\n" + readBlock(t, "install.md", "systemd-sysusers"))
+	m.run("cd /mnt/test\n" + readBlock(t, "operate/install.md", "systemd-sysusers"))
 	m.configure("")
-	m.run(readBlock(t, "install.md", "systemctl enable"))
+	m.run(readBlock(t, "operate/install.md", "systemctl enable"))
 	awaitAdmin(t, "/readyz", "kms: ready", "identity: ready")
 	t.Log(m.run(`for unit in sotto sotto@kms sotto@identity; do
 			echo $unit $(grep -E '^(Rss|Pss):' /proc/$(systemctl show --value -p MainPID $unit)/smaps_rollup)

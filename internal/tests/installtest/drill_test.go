@@ -97,7 +97,7 @@ func (d *drill) installMachine(t *testing.T) {
 func (d *drill) runSetup(t *testing.T) {
 	run(t, "cp", d.ca.DirectoryRootFile, filepath.Join(d.shared, "acme.pem"))
 	d.machine.run("install -m 644 /mnt/test/acme.pem /etc/sotto/; echo " + password + " > /root/password")
-	command := strings.Replace(strings.TrimSpace(readBlock(t, "install.md", "sotto setup you@")), "you@example.org", email, 1)
+	command := strings.Replace(strings.TrimSpace(readBlock(t, "operate/install.md", "sotto setup you@")), "you@example.org", email, 1)
 	command += " --search --public-console --backup-to /mnt/test/backups --password-file /root/password --data " + drillData
 	for _, setting := range []string{
 		"acme.directory=" + d.ca.Directory, "acme.ca_file=/etc/sotto/acme.pem",

@@ -68,7 +68,7 @@ func TestSetupKernelForwarding(t *testing.T) {
 	m.await("journalctl -u sotto | grep 'through sockets'", remedy)
 	m.await("journalctl -u sotto | grep 'TURN kernel offload'", remedy)
 
-	m.run(readBlock(t, "install.md", "kernel-forwarding on"))
+	m.run(readBlock(t, "operate/install.md", "kernel-forwarding on"))
 	m.awaitCapabilities(active, active|lab.CapLoadEBPF)
 	m.expectFailure("cd /etc/systemd/system/sotto.service.d; cp *.conf override.conf; sotto setup kernel-forwarding off", "another file")
 	m.run(remedy + "; dpkg --purge sotto; test $(ls /etc/systemd/system/sotto.service.d) = override.conf")

@@ -117,7 +117,7 @@ func formatPodAddress(component string, replica int) string {
 	return fmt.Sprintf("198.18.1.%d%d", slices.Index(components, component)+1, replica)
 }
 
-// prepareChart creates the databases and the Secrets with the commands of docs/kubernetes.md.
+// prepareChart creates the databases and the Secrets with the commands of docs/operate/kubernetes.md.
 func prepareChart(t *testing.T, values string) *chartRun {
 	findArtifact(t, "oci.tar", "helm", "curl")
 	createBridge(t)

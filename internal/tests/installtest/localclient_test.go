@@ -23,7 +23,7 @@ func TestWebBuildIsReproducible(t *testing.T) {
 	run(t, "git", "-C", checkout, "checkout-index", "--all", "--prefix", dir+"/source/")
 	must.Succeed(t, os.RemoveAll(dir+"/source/web/dist"))
 	run(t, "cp", "-a", checkout+"/web/node_modules/.", dir+"/source/web/node_modules") // in place of npm ci, which needs the network
-	cmd := exec.Command("sh", "-ec", strings.Replace(readBlock(t, "sotto-client.md", "sha256sum"), "npm --prefix web ci", ":", 1))
+	cmd := exec.Command("sh", "-ec", strings.Replace(readBlock(t, "use/sotto-client.md", "sha256sum"), "npm --prefix web ci", ":", 1))
 	cmd.Dir, cmd.Env = dir+"/source", append(os.Environ(), "TZ=Asia/Tokyo", "LANG=tr_TR.UTF-8")
 	words := strings.Fields(must.Get(tryRun(cmd))(t))
 	must.Succeed(t, contains(version, "web client "+words[len(words)-2]))

@@ -44,7 +44,7 @@ func TestRecoveryByHand(t *testing.T) {
 		m.run(fmt.Sprintf(`echo '*:*:*:*:secret' > /etc/sotto/pgpass
 			sed -i '/^\[%s\]/a database = "postgres://sotto_%[1]s@%s/sotto_%[1]s?sslmode=require&passfile=/etc/sotto/pgpass"' %[3]s`, section, bridgeAddress, configFile))
 	}
-	runStopped(readBlock(t, "storage.md", "sotto migrate"))
+	runStopped(readBlock(t, "operate/storage.md", "sotto migrate"))
 	m.run("ls /var/lib/sotto/core.db.migrated /var/lib/sotto-services/{kms/kms,identity/identity}.db.migrated")
 }
 
@@ -86,8 +86,8 @@ func TestLostServiceDirectories(t *testing.T) {
 	key := s.createAccountAndKey(m.run("sotto ctl --json organisations list"))
 	m.run("cd /root; sotto recovery-kit --key-file backup-key > recovery-kit.txt; sotto backup")
 	for _, c := range []struct{ lost, repair string }{
-		{"/identity", readBlock(t, "backup.md", "sotto identity restore --force")},
-		{"", readBlock(t, "backup.md", "sotto restore --force --kit")},
+		{"/identity", readBlock(t, "operate/backup.md", "sotto identity restore --force")},
+		{"", readBlock(t, "operate/backup.md", "sotto restore --force --kit")},
 	} {
 		m.run("systemctl stop sotto 'sotto@*'; rm -r /var/lib/sotto-services" + c.lost + "; systemctl start sotto")
 		awaitAdmin(t, "/readyz", "fault database_lost: identity")

@@ -13,23 +13,23 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// TestRelayQuickStart follows docs/turn.md on a machine that runs Janus.
+// TestRelayQuickStart follows docs/operate/turn.md on a machine that runs Janus.
 func TestRelayQuickStart(t *testing.T) {
 	runInBothLayouts(t, func(t *testing.T, behindNAT bool) {
 		m := bootRelayMachine(t, behindNAT, "janus", "chromium")
 		m.startJanus()
 		ca, flags := m.startCA()
-		out := m.run(adaptCommands(readBlock(t, "turn.md", "apt install")) + flags)
+		out := m.run(adaptCommands(readBlock(t, "operate/turn.md", "apt install")) + flags)
 		t.Log(out)
 		must.Succeed(t, contains(out, "issued for "+hostName, "forwards in the kernel", "Janus"))
 		must.Get(ca.FetchCertificate(t.Context(), relayAddress+":5349", hostName))(t)
 		settings := parseSettings(t, out, 3)
 		callJanus(t, settings)
-		m.run(adaptCommands(readBlock(t, "turn.md", "ctl turn list")))
+		m.run(adaptCommands(readBlock(t, "operate/turn.md", "ctl turn list")))
 
 		m.run("echo " + settings.Secret + " > /mnt/test/secret.txt")
 		// This has the machine's files, and the network outside it.
-		t.Log(run(t, "nsenter", "--target", m.pid, "--mount", "--root", "env", "-i", "sh", "-ec", adaptCommands(readBlock(t, "turn.md", "sotto-turn test"))))
+		t.Log(run(t, "nsenter", "--target", m.pid, "--mount", "--root", "env", "-i", "sh", "-ec", adaptCommands(readBlock(t, "operate/turn.md", "sotto-turn test"))))
 	})
 }
 
@@ -63,7 +63,7 @@ func TestRelayPackage(t *testing.T) {
 		t.Error("a second run has changed the secret or restarted the relay")
 	}
 	m.run("echo '# edited' >> " + relayConfig + "; " + relaySetup + "; test $(" + readPID + ") != " + pid)
-	m.run(adaptCommands(readBlock(t, "turn.md", "--media-ports")))
+	m.run(adaptCommands(readBlock(t, "operate/turn.md", "--media-ports")))
 	before := m.run("cat " + relayConfig)
 	must.Succeed(t, contains(before, "# edited", "self:20000-40000"), contains(m.run("sotto-turn config check"), relayConfig+" is valid"))
 	m.expectFailure(relaySetup+" --set turn.listen=198.18.9.9:3478", "198.18.9.9")
@@ -106,7 +106,7 @@ func TestRelayBesideWebServer(t *testing.T) {
 	m.expectDenied("nobody", "cat /etc/sotto-turn/tls.pem")
 
 	certificate = m.writeCertificate("/etc/ssl/turn", "root")
-	must.Succeed(t, contains(m.run(adaptCommands(readBlock(t, "turn.md", "--cert"))), "Clients may reject it"))
+	must.Succeed(t, contains(m.run(adaptCommands(readBlock(t, "operate/turn.md", "--cert"))), "Clients may reject it"))
 	awaitRelayCertificate(t, certificate)
 }
 
@@ -151,7 +151,7 @@ func TestRelayReplacesCoturn(t *testing.T) {
 		m.expectFailure(relaySetup+" --coturn=import --set turn.listen=:8188", "address already in use")
 		expectCoturn()
 
-		out := m.run(adaptCommands(readBlock(t, "turn.md", "--coturn=import")))
+		out := m.run(adaptCommands(readBlock(t, "operate/turn.md", "--coturn=import")))
 		t.Log(out)
 		if printed := parseSettings(t, out, 3); fmt.Sprint(printed) != fmt.Sprint(settings) {
 			t.Errorf("the settings have changed to %v", printed)
@@ -160,7 +160,7 @@ func TestRelayReplacesCoturn(t *testing.T) {
 		awaitRelayCertificate(t, m.run("systemctl start sotto-turn-certificate; cat /etc/coturn/fullchain.pem"))
 		callJanus(t, settings)
 
-		m.run(readBlock(t, "turn.md", "setup undo"))
+		m.run(readBlock(t, "operate/turn.md", "setup undo"))
 		expectCoturn()
 		callJanus(t, settings)
 

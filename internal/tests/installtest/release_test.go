@@ -22,14 +22,14 @@ import (
 
 const module = "github.com/sotto-edge/sotto"
 
-// TestReleaseIsSignedAndReproducible verifies a release as docs/install.md says (L3).
+// TestReleaseIsSignedAndReproducible verifies a release as docs/operate/install.md says (L3).
 func TestReleaseIsSignedAndReproducible(t *testing.T) {
 	sums := findArtifact(t, "SHA256SUMS", "ssh-keygen")
 	again := t.TempDir()
 	must.Succeed(t, buildRelease(again))
 	run(t, "diff", sums, again)
 	verify := func() error {
-		cmd := exec.Command("sh", "-ec", readBlock(t, "install.md", "ssh-keygen -Y verify"))
+		cmd := exec.Command("sh", "-ec", readBlock(t, "operate/install.md", "ssh-keygen -Y verify"))
 		cmd.Dir = again
 		_, err := tryRun(cmd)
 		return err

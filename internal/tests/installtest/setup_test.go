@@ -77,13 +77,13 @@ func TestSealKeyOfExistingInstallation(t *testing.T) {
 	m.configure("")
 	m.run(`mkdir /disk; mount -t tmpfs -o mode=755 disk /disk; echo 'SOTTO_SERVER_DATA_DIR="/disk/new/sotto"' > /etc/default/sotto`)
 	m.await("SOTTO_SERVER_DATA_DIR=/home/sotto sotto config check", "cannot write below /home")
-	m.run(readBlock(t, "install.md", "systemctl enable"))
+	m.run(readBlock(t, "operate/install.md", "systemctl enable"))
 	awaitAdmin(t, "/readyz", "kms: ready", "identity: ready")
 	s := m.connectSelfSigned(shared, "/disk/new/sotto")
 	key := s.createAccountAndKey(m.run("sotto ctl --json organisations list"))
 
 	sealKey := m.run("cat " + services + "kms-seal/key")
-	must.Succeed(t, contains(m.run(readBlock(t, "install.md", "seal-key protect")), sealKey, "Without a TPM"))
+	must.Succeed(t, contains(m.run(readBlock(t, "operate/install.md", "seal-key protect")), sealKey, "Without a TPM"))
 	// A boot discards the overrides.
 	m.run("test ! -e " + services + "kms-seal/key; rm -r /run/systemd/system/sotto*.d; systemctl daemon-reload" + restart)
 	s.expectKey(key)
@@ -113,13 +113,13 @@ func TestSealKeyOfExistingInstallation(t *testing.T) {
 func TestLeavingThePackage(t *testing.T) {
 	m, shared := installPackage(t)
 	m.configure("")
-	m.run(readBlock(t, "install.md", "systemctl enable"))
+	m.run(readBlock(t, "operate/install.md", "systemctl enable"))
 	awaitAdmin(t, "/readyz", "kms: ready", "identity: ready")
 	s := m.connectSelfSigned(shared, "/var/lib/sotto")
 	key := s.createAccountAndKey(m.run("sotto ctl --json organisations list"))
 	m.run("sotto setup seal-key protect; cp /usr/bin/sotto /usr/local/bin/")
 
-	m.run(strings.Replace(readBlock(t, "install.md", "apt remove"), "apt remove", "apt-get -y remove", 1))
+	m.run(strings.Replace(readBlock(t, "operate/install.md", "apt remove"), "apt remove", "apt-get -y remove", 1))
 	m.run("test -f /var/lib/sotto/kms-seal/key; systemd-run --unit=by-hand --service-type=notify /usr/local/bin/sotto serve")
 	s.expectKey(key)
 }
@@ -131,7 +131,7 @@ func TestRepairsWithTheKit(t *testing.T) {
 	m.addHostName()
 	m.run("mkdir /disk; sotto setup " + email + " --data /disk/sotto --kit-file /root/recovery-kit.txt")
 	for _, repair := range []string{
-		readBlock(t, "install.md", "protect --kit"),
+		readBlock(t, "operate/install.md", "protect --kit"),
 		"cp recovery-kit.txt " + seal + "/key; sotto setup seal-key protect; systemctl restart sotto",
 	} {
 		m.run("echo damaged > " + seal + ".cred; systemctl restart sotto@kms || true")

@@ -29,14 +29,14 @@ func (m *machine) awaitVersion(version string) {
 		"sotto "+version+" ", "Version: "+version+"\n", "install ok installed", "Sotto "+version+" is serving")
 }
 
-// TestPackageUpgradesItself follows docs/upgrading.md with the files of `make dist` (AU4, H4, L3).
+// TestPackageUpgradesItself follows docs/operate/upgrading.md with the files of `make dist` (AU4, H4, L3).
 func TestPackageUpgradesItself(t *testing.T) {
 	m, shared := installPackage(t)
 	feed, previous := releasetest.Start(t, netns.Address.String()), strings.Fields(m.run("sotto version"))[1]
 	m.run("dpkg --compare-versions " + previous + " gt 0.1.0~dev+20991231000000.ffffffffffff") // as earlier packages are named
 	older := feed.Publish("doc.go", "0.0.1")
 	m.configure("[acme]\nmode = 'off'\n" + strings.NewReplacer("https://packages.example.org/sotto/feed.json", feed.URL, "ssh-ed25519 AAAA…", feed.Keys[0]).
-		Replace(readBlock(t, "upgrading.md", "[update]")))
+		Replace(readBlock(t, "operate/upgrading.md", "[update]")))
 	m.run("systemctl start sotto; systemd-analyze verify --man=no sotto-upgrade.service sotto-rollback.service")
 	m.run("cat /var/lib/sotto/tls/cert* > /mnt/test/certificate.pem")
 	s := server{t, netns.Address.String() + ":443", loadRoots(t, shared+"/certificate.pem")}
@@ -73,18 +73,18 @@ func TestPackageUpgradesItself(t *testing.T) {
 	m.awaitVersion(previous)
 	held.expectMedia()
 
-	m.run("rm /etc/apt/apt.conf.d/fail\n" + readBlock(t, "upgrading.md", "update install"))
+	m.run("rm /etc/apt/apt.conf.d/fail\n" + readBlock(t, "operate/upgrading.md", "update install"))
 	m.awaitVersion(next)
 	m.await("sotto ctl activity", "update.installed", "update.failed", next)
 	m.await("/proc/$(systemctl show --value -p MainPID sotto@kms)/exe version; ! systemctl is-active sotto-upgrade", next)
 	held.expectMedia()
 	held.leave()
-	m.run(readBlock(t, "upgrading.md", "update.window") + "systemctl restart sotto")
+	m.run(readBlock(t, "operate/upgrading.md", "update.window") + "systemctl restart sotto")
 	m.awaitVersion(next)
 	m.await("sotto ctl update", "Asia/Tokyo")
 }
 
-// TestBinaryIsVerifiedAndUpgradedByHand runs the commands of docs/install.md for the binary alone.
+// TestBinaryIsVerifiedAndUpgradedByHand runs the commands of docs/operate/install.md for the binary alone.
 func TestBinaryIsVerifiedAndUpgradedByHand(t *testing.T) {
 	shared := unpackTarball(t, "systemd-nspawn", "nsenter")
 	manifest := findArtifact(t, "web-client.sha256")
@@ -92,23 +92,23 @@ func TestBinaryIsVerifiedAndUpgradedByHand(t *testing.T) {
 	m := bootMachine(t, shared, nil)
 	m.run(`install /mnt/test/sotto /usr/local/bin/
 		systemd-run --unit=sotto --service-type=notify -p NotifyAccess=all -E SOTTO_SERVER_EMBEDDERS=https://example.org sotto serve`)
-	verify := "cd /mnt/test\n" + strings.Replace(readBlock(t, "install.md", "verify-client"), "https://meet.example.org", "https://localhost:8443 --ca /var/lib/sotto/tls/cert*", 1)
+	verify := "cd /mnt/test\n" + strings.Replace(readBlock(t, "operate/install.md", "verify-client"), "https://meet.example.org", "https://localhost:8443 --ca /var/lib/sotto/tls/cert*", 1)
 	must.Succeed(t, contains(m.run(verify), "paths match"))
 
 	binary, next := releasetest.Renumber(t, shared+"/sotto", 9)
 	modified := strings.ReplaceAll(string(must.Get(os.ReadFile(binary))(t)), "<!doctype html>", "<!DOCTYPE html>")
 	writeFile(t, shared+"/sotto", modified, 0o755)
-	must.Succeed(t, contains(m.run("cd /mnt/test\n"+readBlock(t, "install.md", "/usr/local/bin/sotto")), " to "+next))
+	must.Succeed(t, contains(m.run("cd /mnt/test\n"+readBlock(t, "operate/install.md", "/usr/local/bin/sotto")), " to "+next))
 	m.expectFailure(verify, "/sign-in")
 }
 
-// TestAptRepository installs from the repository as docs/install.md says, unless its index is forged (L3).
+// TestAptRepository installs from the repository as docs/operate/install.md says, unless its index is forged (L3).
 func TestAptRepository(t *testing.T) {
 	index := findArtifact(t, "InRelease", "systemd-nspawn", "nsenter")
 	site := releasetest.Start(t, netns.Address.String())
 	run(t, "cp", findArtifact(t, "Packages"), findArtifact(t, "keyring.gpg"), findArtifact(t, runtime.GOARCH+".deb"), site.Dir)
 	m := bootMachine(t, site.Dir, nil)
-	install := "cd /mnt/test\n" + strings.Replace(readBlock(t, "install.md", "sources.list.d"),
+	install := "cd /mnt/test\n" + strings.Replace(readBlock(t, "operate/install.md", "sources.list.d"),
 		"https://packages.example.org/sotto", strings.TrimSuffix(site.URL, "/feed.json"), 1)
 	site.WriteFile("InRelease", []byte(run(t, "sed", "s/Origin: Sotto/Origin: Other/", index)+"\n"))
 	run(t, "touch", "--date=yesterday", site.Dir+"/InRelease") // or apt would reuse its copy for the genuine index

@@ -32,7 +32,7 @@ func TestIncomingMailThroughPostfix(t *testing.T) {
 	lmtp := newMailer(t, lab.ReserveAddress(t), "--protocol", "LMTP")
 	site := messaginglab.Start(t, fmt.Sprintf("[messaging]\ninbound_smtp_listen = '127.0.0.25:25'\ninbound_lmtp_listen = %q\n", lmtp.server))
 	enableMail(t, site)
-	manual := regexp.MustCompile("(?s)```ini\n(.*?)```").FindSubmatch(must.Get(os.ReadFile(filepath.Join(suite.Root(t), "docs/incoming-mail.md")))(t))[1]
+	manual := regexp.MustCompile("(?s)```ini\n(.*?)```").FindSubmatch(must.Get(os.ReadFile(filepath.Join(suite.Root(t), "docs/operate/incoming-mail.md")))(t))[1]
 	for transport, refusal := range map[string]string{"lmtp:inet:" + lmtp.server: "5.7.1", "smtp:[127.0.0.25]:25": "posted for 1 of 2"} {
 		space, open := createMailAddress(t, site.Admin, "*")
 		_, closed := createMailAddress(t, site.Admin, "@example.com")

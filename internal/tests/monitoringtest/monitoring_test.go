@@ -82,7 +82,7 @@ backup = {keys = [%q], to = [%q]}
 // startPrometheus scrapes a node, and returns a function that counts the series of a query.
 func startPrometheus(t *testing.T, program string, n *lab.Node) func(query string) (int, error) {
 	// The scrape configuration is that of the manual.
-	manual := string(must.Get(os.ReadFile(root + "/docs/monitoring.md"))(t))
+	manual := string(must.Get(os.ReadFile(root + "/docs/operate/monitoring.md"))(t))
 	config := strings.NewReplacer(
 		"/etc/prometheus/sotto-admin.pem", filepath.Join(n.DataDir, "admin", "cert.pem"),
 		"127.0.0.1:8444", strings.TrimPrefix(n.AdminURL, "https://"),

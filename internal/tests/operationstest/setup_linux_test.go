@@ -69,9 +69,9 @@ func TestSetupWithoutSystemd(t *testing.T) {
 }
 
 func TestInstallPageLeadsToConsole(t *testing.T) {
-	steps, _, _ := strings.Cut(string(must.Get(os.ReadFile("../../../docs/install.md"))(t)), "\n## Ports")
-	if !strings.Contains(steps, "(console.md") {
-		t.Error("the steps of docs/install.md do not link to the console")
+	steps, _, _ := strings.Cut(string(must.Get(os.ReadFile("../../../docs/operate/install.md"))(t)), "\n## Ports")
+	if !strings.Contains(steps, "/console.md") {
+		t.Error("the steps of docs/operate/install.md do not link to the console")
 	}
 }
 

@@ -313,7 +313,7 @@ func TestDatabasePassword(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	for _, name := range []string{"sotto_core", "sotto_kms"} { // as docs/storage.md says
+	for _, name := range []string{"sotto_core", "sotto_kms"} { // as docs/operate/storage.md says
 		for _, q := range []string{"CREATE ROLE " + name + " LOGIN", "CREATE DATABASE " + name + " OWNER " + name + " ENCODING 'UTF8'", "REVOKE CONNECT ON DATABASE " + name + " FROM PUBLIC"} {
 			if _, err := server.Query(t.Context(), "postgres", q); err != nil {
 				t.Fatal(err)

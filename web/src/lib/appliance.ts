@@ -1,5 +1,5 @@
 // The appliance's origin. It differs from the page's when sotto-client serves the page
-// (docs/sotto-client.md), which then names it in a meta element.
+// (docs/use/sotto-client.md), which then names it in a meta element.
 
 /** Empty unless sotto-client serves the page. A worker has no document, and gets it as its name. */
 export function remoteAppliance(): string {

@@ -93,17 +93,17 @@ func (l locationRules) newCheck(settings config.Config) redundancy.Check {
 	hasSeveralHosts := pgconfig.FormatApplianceEnv(settings.Store.Database) != nil
 	return func(_ context.Context, r *redundancy.Report) {
 		for _, found := range l.listUnmet() {
-			r.AddSinglePoint(redundancy.Zone, found, "start or add a node with the missing cluster.zone or cluster.region (docs/sites.md)")
+			r.AddSinglePoint(redundancy.Zone, found, "start or add a node with the missing cluster.zone or cluster.region (docs/operate/sites.md)")
 		}
 		if hasSeveralHosts {
 			for _, service := range site.ListStandaloneServices(settings) {
 				r.AddUnobserved(redundancy.Database, fmt.Sprintf("whether %s, which runs separately, refuses the former primary after a site promotion", service),
-					"set SOTTO_APPLIANCE_DATABASE_NAME for it if it shares the appliance's PostgreSQL server (docs/sites.md#standalone-services)")
+					"set SOTTO_APPLIANCE_DATABASE_NAME for it if it shares the appliance's PostgreSQL server (docs/operate/sites.md#standalone-services)")
 			}
 		}
 		if region := l.pins.List()[settings.KMS.Domain]; region != "" && settings.KMS.RelayTokenFile != "" {
 			r.AddUnobserved(redundancy.Zone, "whether the KMS, which runs separately, is in the pinned region "+region,
-				"run all its instances and its database there (docs/sites.md#standalone-services)")
+				"run all its instances and its database there (docs/operate/sites.md#standalone-services)")
 		}
 		for _, region := range l.pins.List() {
 			if settings.Recording.Bucket != "" && region != settings.Cluster.StorageRegion {

@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 
-const addressRemedy = "set media.public_addresses to the node's own address or to a STUN server, and point the cluster's name at the load balancer (docs/cluster.md#public-addresses)"
+const addressRemedy = "set media.public_addresses to the node's own address or to a STUN server, and point the cluster's name at the load balancer (docs/operate/cluster.md#public-addresses)"
 
 // sharedSpace is not public either (RFC 6598 §7).
 var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")

@@ -1,5 +1,5 @@
 // Package mail sends the mail of an installation: invitations, password resets, meeting invitations
-// and alerts (docs/mail.md). Call [New], and then [Service.Start].
+// and alerts (docs/administer/mail.md). Call [New], and then [Service.Start].
 //
 // Guarantees:
 //   - The appliance chooses neither the SMTP server, nor an address, nor the host of a link, and

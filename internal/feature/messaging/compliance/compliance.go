@@ -1,4 +1,4 @@
-// Package compliance is the appliance's side of eDiscovery, archives and DLP (docs/compliance.md).
+// Package compliance is the appliance's side of eDiscovery, archives and DLP (docs/administer/compliance.md).
 // It handles ciphertext and metadata only.
 //
 // Add [Journal.Observe] to the observers of package spaces, run [Journal.Run], and call the Register

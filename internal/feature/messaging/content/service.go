@@ -1,5 +1,5 @@
 // Package content implements the content process, which hosts the plaintext services of messaging
-// (docs/compliance.md).
+// (docs/administer/compliance.md).
 //
 // A service is a [Definition]; [Start] hosts a list of them. Each has its own KMS service account.
 //

@@ -1,5 +1,5 @@
 // Package contentlink connects the appliance with content processes, which host the plaintext
-// services (docs/compliance.md).
+// services (docs/administer/compliance.md).
 //
 // The appliance calls [NewHub]. A link is two HTTP/2 connections: on the core connection the process
 // calls a [Procedure] of the appliance, follows the feed and reaches the KMS; on the request

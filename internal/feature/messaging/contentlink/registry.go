@@ -90,7 +90,7 @@ func (h *Hub) CheckRedundancy(ctx context.Context, r *redundancy.Report) {
 		for _, task := range tasks {
 			r.AddService(redundancy.Service{
 				Kind: redundancy.Content, Name: task, Instances: []string{p.remote},
-				Remedy: "configure it for the content process of another node too (docs/cluster.md#redundant-services)",
+				Remedy: "configure it for the content process of another node too (docs/operate/cluster.md#redundant-services)",
 			})
 		}
 	}

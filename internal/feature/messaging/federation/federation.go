@@ -1,5 +1,5 @@
 // Package federation lets the accounts of other installations take part in spaces
-// (docs/federation.md). A space lives at its home appliance. A guest appliance forwards the requests
+// (docs/administer/federation.md). A space lives at its home appliance. A guest appliance forwards the requests
 // of its accounts there, and receives their events.
 //
 // Call [New], make the Service a publisher of the spaces and the api.Federation of the server, mount

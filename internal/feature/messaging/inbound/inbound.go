@@ -1,5 +1,5 @@
 // Package inbound is the service that receives incoming webhooks and mail, encrypts them and passes
-// them to the appliance (docs/incoming-webhooks.md, docs/incoming-mail.md). Call [Start].
+// them to the appliance (docs/develop/incoming-webhooks.md, docs/operate/incoming-mail.md). Call [Start].
 //
 // Guarantees:
 //   - It asks the KMS for a key for each message, with that source's secret. It stores neither.

@@ -58,7 +58,7 @@ func startMail(group *run.Group, cfg Config, p poster, tlsConfig *tls.Config) er
 		}
 		listener, err := net.Listen("tcp", address)
 		if err != nil {
-			return fmt.Errorf("inbound: %s: %w (docs/incoming-mail.md#receiving-the-mail)", protocol, err)
+			return fmt.Errorf("inbound: %s: %w (docs/operate/incoming-mail.md#receiving-the-mail)", protocol, err)
 		}
 		cfg.Log.Info("listening", "protocol", protocol, "address", listener.Addr().String())
 		listener = netutil.LimitListener(httpserver.NewLimiter(mailConnectionsPerSource, cfg.Log).Wrap(listener), maxMailConnections)

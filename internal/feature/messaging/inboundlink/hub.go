@@ -162,7 +162,7 @@ func (h *Hub) serveLink(ctx context.Context, l link, shared http.Handler) {
 func (h *Hub) CheckRedundancy(_ context.Context, r *redundancy.Report) {
 	service := redundancy.Service{
 		Kind: redundancy.Inbound, Name: "the webhook service",
-		Remedy: "run it on another machine too; its log says why it is not ready (docs/incoming-webhooks.md)",
+		Remedy: "run it on another machine too; its log says why it is not ready (docs/develop/incoming-webhooks.md)",
 	}
 	for l, ready := range h.ready.Range {
 		if ready.(*atomic.Bool).Load() {

@@ -1,5 +1,5 @@
 // Package inboundlink connects the appliance with inbound services, which receive incoming webhooks
-// and mail (docs/incoming-webhooks.md, docs/incoming-mail.md).
+// and mail (docs/develop/incoming-webhooks.md, docs/operate/incoming-mail.md).
 //
 // The appliance calls [NewHub]. A link is one HTTP/2 connection, on which the service calls the
 // procedures of this package and reaches the KMS. No procedure returns content, not even as ciphertext.

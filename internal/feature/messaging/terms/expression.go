@@ -18,7 +18,7 @@ const (
 	maxNesting  = 8
 )
 
-// Expression is a parsed eDiscovery query (docs/compliance.md#keywords). The zero value matches
+// Expression is a parsed eDiscovery query (docs/administer/compliance.md#keywords). The zero value matches
 // every text.
 type Expression struct {
 	// Warning tells the author why the query was read as plain words. It is empty for valid syntax.

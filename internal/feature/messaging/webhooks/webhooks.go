@@ -1,4 +1,4 @@
-// Package webhooks reports the changes of spaces to URLs that their members register (docs/bots.md).
+// Package webhooks reports the changes of spaces to URLs that their members register (docs/develop/bots.md).
 //
 // Call [New], add the Service to the observers and the publishers of the spaces, and call
 // [Service.Register].

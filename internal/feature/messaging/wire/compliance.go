@@ -6,7 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
-// Names of the compliance services and their operations (docs/compliance.md).
+// Names of the compliance services and their operations (docs/administer/compliance.md).
 const (
 	DiscoveryService = "ediscovery"
 	ArchiveService   = "archive"

@@ -1,4 +1,4 @@
-// Package xmpplink is the appliance's side of the XMPP gateway (docs/xmpp.md). It stores the outbox and
+// Package xmpplink is the appliance's side of the XMPP gateway (docs/operate/xmpp.md). It stores the outbox and
 // users' settings for their contacts, and handles no plaintext.
 //
 // Call [New] before spaces.New, and then [Link.Register].

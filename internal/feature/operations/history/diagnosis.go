@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu"
 )
 
-// A sample at or beyond one of these limits counts toward a cause. See docs/troubleshooting.md.
+// A sample at or beyond one of these limits counts toward a cause. See docs/administer/meeting-history.md.
 const (
 	lossLimit      = 0.03
 	roundTripLimit = 300 * time.Millisecond

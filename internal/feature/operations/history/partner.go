@@ -17,7 +17,7 @@ import (
 )
 
 // sharedSession is everything that a partner learns of a participant. The console and
-// docs/troubleshooting.md list its fields.
+// docs/administer/meeting-history.md list its fields.
 type sharedSession struct {
 	Meeting   string `json:"meeting"`
 	Session   string `json:"session"` // differs for each join

@@ -68,6 +68,6 @@ func compareConsents(wanted, present approvals.Summary, name string, isPrimary b
 	return []health.Fault{{
 		Kind: health.ServiceMissing, Subject: name,
 		Found:  "only the other KMS has consented to these types of services: " + strings.Join(missing, ", "),
-		Remedy: "approve them on the machine of the " + name + " (docs/kms.md#moving-to-a-new-kms), or withdraw the consent at both",
+		Remedy: "approve them on the machine of the " + name + " (docs/operate/kms.md#moving-to-a-new-kms), or withdraw the consent at both",
 	}}
 }

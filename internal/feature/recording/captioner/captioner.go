@@ -1,5 +1,5 @@
 // Package captioner runs the jobs of a captions connector: it joins meetings as a client, has their
-// speech transcribed, and sends the text as captions (docs/captions-connector.md).
+// speech transcribed, and sends the text as captions (docs/operate/captions-connector.md).
 //
 // Create a [Captioner], serve its Handler over a streamlink.Link, and call Run.
 //

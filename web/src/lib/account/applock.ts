@@ -1,4 +1,4 @@
-// The state of the application lock (docs/policy.md), in the account worker. The key of the vault's
+// The state of the application lock (docs/administer/policy.md), in the account worker. The key of the vault's
 // protected records exists only in the memory of workers, which pass it to new tabs while unlocked.
 
 import type { LockRecord, Vault } from './vaultrecords';

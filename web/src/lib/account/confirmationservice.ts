@@ -1,4 +1,4 @@
-// The worker's side of confirming sign-ins (docs/kms.md#confirming-sign-ins). A reset signs this browser
+// The worker's side of confirming sign-ins (docs/operate/kms.md#confirming-sign-ins). A reset signs this browser
 // out, so it confirms with the device key that it has retired.
 
 import { Failure, failureOf } from '../api';

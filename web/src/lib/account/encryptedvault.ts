@@ -1,5 +1,5 @@
 // Encrypts the records of the vault with AES-GCM, each under a new non-extractable key
-// (docs/policy.md says what that protects against). The key is part of the record, so one
+// (docs/administer/policy.md says what that protects against). The key is part of the record, so one
 // write replaces both, and tabs never have to agree on a key. With an application lock, the protected
 // records are encrypted under its key instead, which is not stored.
 

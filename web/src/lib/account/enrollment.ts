@@ -1,4 +1,4 @@
-// The enrollment of a managed device (docs/policy.md). The page reads the organization's token, and
+// The enrollment of a managed device (docs/administer/policy.md). The page reads the organization's token, and
 // the agent presents it with the device key.
 
 import { failureOf } from '../api';

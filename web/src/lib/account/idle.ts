@@ -1,4 +1,4 @@
-// The idle timeout of a page (docs/policy.md). Class Account applies the organization's by
+// The idle timeout of a page (docs/administer/policy.md). Class Account applies the organization's by
 // itself; `watchIdle` is for a page with another kind of credential. Nothing here draws anything.
 
 /** A throttle for reports of activity, well below the shortest timeout of one minute. */

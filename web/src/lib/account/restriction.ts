@@ -1,4 +1,4 @@
-// Whether the organization lets content leave the application on this device (docs/policy.md).
+// Whether the organization lets content leave the application on this device (docs/administer/policy.md).
 
 import { Failure } from '../api';
 

@@ -1,4 +1,4 @@
-// The device's side of a remote wipe (docs/policy.md). A wipe ends the session first, so the
+// The device's side of a remote wipe (docs/administer/policy.md). A wipe ends the session first, so the
 // browser asks for it, and confirms it, with the device key alone, which it keeps after a sign-out.
 
 import type { Identity } from '../schema';

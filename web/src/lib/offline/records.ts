@@ -1,4 +1,4 @@
-// The records of the offline cache, and their bounds (docs/application.md).
+// The records of the offline cache, and their bounds (docs/use/application.md).
 
 import type { ClientSnapshot } from '../messaging/client';
 import type { RecentHistory } from '../messaging/fallback';

@@ -1,4 +1,4 @@
-// The requests of the apps page (docs/bots.md).
+// The requests of the apps page (docs/develop/bots.md).
 
 import type { Identity } from '../../lib/schema';
 import type { Actor } from './actor';

@@ -1,4 +1,4 @@
-// The catalog, and the user's own apps, grants and webhooks (docs/bots.md).
+// The catalog, and the user's own apps, grants and webhooks (docs/develop/bots.md).
 
 import './apps.css';
 import type { VNode } from 'preact';

@@ -1,4 +1,4 @@
-// Tells a signed-in user what is unavailable while the node's site is cut off (docs/sites.md).
+// Tells a signed-in user what is unavailable while the node's site is cut off (docs/operate/sites.md).
 
 import type { VNode } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';

@@ -114,7 +114,7 @@ func (l *Link) run(ctx context.Context) error {
 			continue
 		}
 		if err := l.outage.Flush(time.Now(), func(d alerts.AlertDigest) error { return l.sendOutageAlert(ctx, d) }); err != nil {
-			l.cfg.Log.Warn("mail: alert not sent", "err", err, "hint", "see docs/mail.md#alerts")
+			l.cfg.Log.Warn("mail: alert not sent", "err", err, "hint", "see docs/administer/mail.md#alerts")
 			nextAlert = time.Now().Add(reportInterval)
 		}
 	}

@@ -1,5 +1,5 @@
 // Package assistant implements the plaintext service that has a language model summarize
-// conversations (docs/assistant.md). List [Definition] in the content process.
+// conversations (docs/use/assistant.md). List [Definition] in the content process.
 //
 // Guarantees:
 //   - It can fetch no key of a space. The model receives only the text that a member's client submits.

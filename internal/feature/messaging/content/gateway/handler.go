@@ -38,7 +38,7 @@ type callKey struct{}
 func newHandler(pool *sessionPool) http.Handler {
 	api := httpapi.New(httpapi.Config{
 		Title: "Sotto API gateway", DescriptionPath: descriptionPath,
-		Description: "Messaging in plain JSON, as the account that has approved the token. See docs/bots.md.",
+		Description: "Messaging in plain JSON, as the account that has approved the token. See docs/develop/bots.md.",
 	})
 	registerSpaces(api)
 	registerMessages(api)

@@ -1,5 +1,5 @@
 // Package officer implements the plaintext services for compliance officers: [Discovery] and
-// [Archive] (docs/compliance.md).
+// [Archive] (docs/administer/compliance.md).
 //
 // Guarantees:
 //   - A request is served only if the KMS confirms that the identity service has given the role

@@ -1,5 +1,5 @@
 // Package xmpp implements the XMPP gateway, a content service that connects to an XMPP server as an
-// external component (docs/xmpp.md). List [Definition] in the content process.
+// external component (docs/operate/xmpp.md). List [Definition] in the content process.
 //
 // Guarantees:
 //   - A message goes only to the contact that the KMS lists in its space.

@@ -1,4 +1,4 @@
-// The controls and the state of the captions connector (docs/captions-connector.md).
+// The controls and the state of the captions connector (docs/operate/captions-connector.md).
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';

@@ -1,4 +1,4 @@
-// The host's Record button (docs/recording.md). A recording goes through the connector if it can,
+// The host's Record button (docs/use/recording.md). A recording goes through the connector if it can,
 // and ends end-to-end encryption only after the host has been told why and has agreed. A signed-in
 // host gives the connector the key with which it encrypts the video.
 

@@ -26,7 +26,7 @@ const timeout = 10 * time.Second
 
 var (
 	errUnresponsive = errors.New("the server does not answer")
-	errPingLost     = fmt.Errorf("%w, or routes stanzas to a second connection of this component (docs/xmpp.md#ejabberd)", errUnresponsive)
+	errPingLost     = fmt.Errorf("%w, or routes stanzas to a second connection of this component (docs/operate/xmpp.md#ejabberd)", errUnresponsive)
 )
 
 // Config configures Dial.
