@@ -63,7 +63,7 @@ func TestFindAffected(t *testing.T) {
 	for changed, want := range map[string]string{
 		"":                                 "",
 		"Makefile":                         "",
-		"docs/operate/turn.md":                     "turntest",
+		"docs/operate/turn.md":             "turntest",
 		"sfu/a_test.go":                    "sfu",
 		"sfu/testdata/a.bin":               "sfu",
 		"internal/lab/tones/a.go":          "sip",

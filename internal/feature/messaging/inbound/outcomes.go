@@ -49,7 +49,7 @@ func classifyResult(err error) string {
 	switch {
 	case err == nil:
 		return outcomeOK
-	case isOversized, code == wire.CodeTooLarge:
+	case isOversized, errors.Is(err, slackformat.ErrTooLong), code == wire.CodeTooLarge:
 		return outcomeTooLarge
 	case errors.Is(err, slackformat.ErrNoText):
 		return outcomeNoText

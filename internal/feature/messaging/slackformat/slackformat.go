@@ -25,15 +25,15 @@ const (
 	maxValues = 50_000
 	// maxTextBytes fits into a message even if JSON escapes every character.
 	maxTextBytes     = 30_000
-	maxMessages      = 20
+	maxMessages      = 50
 	maxUsernameBytes = 80
-	truncationMark   = "\n[truncated]"
 )
 
 // The errors that Parse wraps. No error quotes the body.
 var (
 	ErrInvalidPayload = errors.New("invalid_payload")
 	ErrNoText         = errors.New("no_text")
+	ErrTooLong        = errors.New("payload_too_large")
 )
 
 // Message is a rendered body.
@@ -55,16 +55,16 @@ func Parse(contentType string, body []byte) (Message, error) {
 		return Message{}, ErrNoText
 	}
 	texts, name := splitText(text), joinWords(payload.text("username"))
+	if len(texts) > maxMessages {
+		return Message{}, ErrTooLong
+	}
 	return Message{Text: texts[0], Continued: texts[1:], Username: truncateText(name, maxUsernameBytes)}, nil
 }
 
 // splitText cuts between paragraphs, lines or words, and opens a code block again after a cut.
 func splitText(text string) (texts []string) {
 	for len(text) > maxTextBytes {
-		head := truncateText(text, maxTextBytes-len(truncationMark))
-		if len(texts) == maxMessages-1 {
-			return append(texts, head+truncationMark)
-		}
+		head := truncateText(text, maxTextBytes)
 		for _, separator := range []string{"\n\n", "\n", " "} {
 			if i := strings.LastIndex(head, separator); i > len(head)/2 {
 				head = head[:i+len(separator)]

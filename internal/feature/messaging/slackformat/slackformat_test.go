@@ -121,14 +121,15 @@ func TestLongTextFitsAMessage(t *testing.T) {
 
 func TestSplitText(t *testing.T) {
 	texts := splitText(formatCodeBlock(strings.Repeat("a line\n", MaxBodyBytes/7)))
-	if last := texts[len(texts)-1]; len(texts) != maxMessages || !strings.HasPrefix(last, fence+"\na line\n") || !strings.HasSuffix(last, truncationMark) {
+	if last := texts[len(texts)-1]; len(texts) > maxMessages || !strings.HasPrefix(last, fence+"\na line\n") || strings.Count(strings.Join(texts, ""), "a line") != MaxBodyBytes/7 {
 		t.Errorf("%d messages, the last is %.20q", len(texts), last)
 	}
 }
 
 func TestRefusals(t *testing.T) {
 	for want, inputs := range map[error][]string{
-		ErrNoText: {`{}`, `{"text":" \u0000"}`, `{"attachments":[{"color":"good"}]}`, `{"alerts":[{}]}`},
+		ErrNoText:  {`{}`, `{"text":" \u0000"}`, `{"attachments":[{"color":"good"}]}`, `{"alerts":[{}]}`},
+		ErrTooLong: {`{"text":"` + strings.Repeat(strings.Repeat("a", maxTextBytes*2/3)+" ", maxMessages+1) + `"}`},
 		ErrInvalidPayload: {
 			``, `secret`, `[]`, `{"text":secret}`, `{"text":"a"}{"text":"b"}`, `{"text":"a"`,
 			`{"text":"a","x":` + strings.Repeat("[", maxDepth) + strings.Repeat("]", maxDepth) + `}`,
