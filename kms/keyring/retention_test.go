@@ -29,7 +29,7 @@ func TestStartWithClockAheadDestroysNoKey(t *testing.T) {
 }
 
 // A clock that is up to 12 hours ahead brings a deletion forward, and one that is further ahead does
-// not, as docs/operate/kms.md and docs/operate/monitoring.md both say.
+// not, as docs/operate/kms.md and docs/reference/storage.md both say.
 func TestClockAheadWithinTolerance(t *testing.T) {
 	for offset, destroyed := range map[time.Duration]bool{11 * time.Hour: true, 13 * time.Hour: false} {
 		r, ctx := start(t, storetest.SQLite.Fresh(t), nil), t.Context()

@@ -1,5 +1,5 @@
 // Package capacity finds the number of participants that an installation carries at full quality.
-// docs/operate/load-testing.md describes the load and the limits.
+// docs/reference/load-tests.md describes the load and the limits.
 //
 // The participants run real signaling, MLS, ICE, DTLS and SRTP, but no PeerConnection, which would
 // cost more than the server that it loads. They count packets by their cleartext headers and

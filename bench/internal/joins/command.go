@@ -1,5 +1,5 @@
 // Package joins benchmarks signaling: participants join meetings without media, and then send
-// requests that become events for the others. docs/operate/load-testing.md describes the method.
+// requests that become events for the others. docs/reference/load-tests.md describes the method.
 package joins
 
 import (

@@ -3,7 +3,7 @@ package health
 import "slices"
 
 // Kind classifies a finding. It is the label of the metric sotto_fault or sotto_advice. Each kind needs
-// an alert rule, a row in docs/operate/monitoring.md and a title in the console; a test checks all three.
+// an alert rule, a row in docs/reference/monitoring.md and a title in the console; a test checks all three.
 type Kind string
 
 // The kinds of faults: something that is turned on does not work.

@@ -75,7 +75,7 @@ func TestConnectorIsAskedOnlyAfterChanges(t *testing.T) {
 
 func TestEveryKindHasMetricAlertManualAndTitle(t *testing.T) {
 	read := func(file string) string { return string(must.Get(os.ReadFile("../../../" + file))(t)) }
-	rules, manual := read("deploy/monitoring/alerts.yml"), read("docs/operate/monitoring.md")
+	rules, manual := read("deploy/monitoring/alerts.yml"), read("docs/reference/monitoring.md")
 	titles := read("web/src/ui/text/en/console/appliance/health.ts")
 	// The rules of these kinds use a metric with more detail.
 	metrics := map[Kind]string{

@@ -132,7 +132,7 @@ func TestDebianCluster(t *testing.T) {
 func checkClusterMaintenance(t *testing.T, first, second *machine) {
 	const seeds = "/var/lib/sotto-services/{kms/static-seed,identity/seed}"
 	second.run("systemctl stop sotto 'sotto@*'; rm " + seeds)
-	for line := range strings.Lines(readBlock(t, "operate/cluster.md", "kms invite")) {
+	for line := range strings.Lines(readBlock(t, "reference/cluster.md", "kms invite")) {
 		remote, local, _ := strings.Cut(strings.TrimPrefix(line, "ssh node1 "), "|")
 		first.run(remote + "> /mnt/test/bundle")
 		second.run("cat /mnt/test/bundle |" + local)

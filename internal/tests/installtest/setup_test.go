@@ -119,7 +119,7 @@ func TestLeavingThePackage(t *testing.T) {
 	key := s.createAccountAndKey(m.run("sotto ctl --json organisations list"))
 	m.run("sotto setup seal-key protect; cp /usr/bin/sotto /usr/local/bin/")
 
-	m.run(strings.Replace(readBlock(t, "operate/install.md", "apt remove"), "apt remove", "apt-get -y remove", 1))
+	m.run(strings.Replace(readBlock(t, "reference/installation.md", "apt remove"), "apt remove", "apt-get -y remove", 1))
 	m.run("test -f /var/lib/sotto/kms-seal/key; systemd-run --unit=by-hand --service-type=notify /usr/local/bin/sotto serve")
 	s.expectKey(key)
 }

@@ -84,7 +84,7 @@ func TestPackageUpgradesItself(t *testing.T) {
 	m.await("sotto ctl update", "Asia/Tokyo")
 }
 
-// TestBinaryIsVerifiedAndUpgradedByHand runs the commands of docs/operate/install.md for the binary alone.
+// TestBinaryIsVerifiedAndUpgradedByHand runs the commands of the manual for the binary alone.
 func TestBinaryIsVerifiedAndUpgradedByHand(t *testing.T) {
 	shared := unpackTarball(t, "systemd-nspawn", "nsenter")
 	manifest := findArtifact(t, "web-client.sha256")
@@ -98,7 +98,7 @@ func TestBinaryIsVerifiedAndUpgradedByHand(t *testing.T) {
 	binary, next := releasetest.Renumber(t, shared+"/sotto", 9)
 	modified := strings.ReplaceAll(string(must.Get(os.ReadFile(binary))(t)), "<!doctype html>", "<!DOCTYPE html>")
 	writeFile(t, shared+"/sotto", modified, 0o755)
-	must.Succeed(t, contains(m.run("cd /mnt/test\n"+readBlock(t, "operate/install.md", "/usr/local/bin/sotto")), " to "+next))
+	must.Succeed(t, contains(m.run("cd /mnt/test\n"+readBlock(t, "operate/upgrading.md", "/usr/local/bin/sotto")), " to "+next))
 	m.expectFailure(verify, "/sign-in")
 }
 
