@@ -26,5 +26,5 @@ test.each(Object.keys(languages))('%s has every text, with the same placeholders
 });
 
 test.each(Object.keys(languages))('%s keeps the terms of operators in the console', (language) => {
-  expect(listTexts(language).filter(([key, text]) => !key.startsWith('console/') && /connector|officer|KMS|コネクタ|オフィサ/i.test(text))).toEqual([]);
+  expect(listTexts(language).filter(([key, text]) => !key.startsWith('console/') && /connector|officer|KMS|key service|鍵(管理)?サービス|コネクタ|オフィサ/i.test(text))).toEqual([]);
 });

@@ -21,7 +21,7 @@ export default {
   'hint.recording_transfer': 'Choose an active user of your organization who has fewer than 10,000 recordings.',
   'error.recording_damaged': 'This recording has been modified or damaged on the server.',
   'hint.recording_damaged': 'It failed the integrity check, so it is not shown. Tell your administrator.',
-  'error.recording_key': 'The key service does not give you the key of this recording.',
+  'error.recording_key': 'You do not have access to the key of this recording.',
   'hint.recording_key': 'Ask its owner to share it again, or ask your administrator.',
   'error.recording_gone': 'This recording is no longer available.',
   'hint.recording_gone': 'It was deleted, or is no longer shared with you.',

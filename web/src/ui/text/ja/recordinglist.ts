@@ -23,7 +23,7 @@ export default {
   'hint.recording_transfer': '録画が 10,000 件未満の、組織内の有効なユーザーを選んでください。',
   'error.recording_damaged': 'この録画はサーバー上で改変されたか、破損しています。',
   'hint.recording_damaged': '整合性を確認できないため、表示しません。管理者に連絡してください。',
-  'error.recording_key': 'この録画の鍵を鍵サービスから取得できません。',
+  'error.recording_key': 'この録画の鍵にアクセスできません。',
   'hint.recording_key': '所有者に共有し直してもらうか、管理者にお問い合わせください。',
   'error.recording_gone': 'この録画は利用できなくなりました。',
   'hint.recording_gone': '削除されたか、共有が解除されています。',

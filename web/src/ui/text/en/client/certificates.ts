@@ -5,7 +5,7 @@ export default {
   'certificate.checking': 'Checking its certificate…',
   'certificate.uncertified': 'Not certified',
   'certificate.invalid': 'Invalid certificate',
-  'certificate.certified.detail': 'The key service of {organization} certifies it as a {kind}.',
+  'certificate.certified.detail': '{organization} certifies it as a {kind}.',
   'certificate.uncertified.detail': 'It has no certificate that can be verified, so anyone may be running it.',
   'certificate.invalid.detail': 'Its certificate is forged, has expired, or belongs to another service.',
   'certificate.basis.account': 'This browser has signed in to that organization.',

@@ -593,7 +593,7 @@ export default {
   'hint.unconfirmed': 'Open your account page to confirm it.',
   'error.wrong_code': 'No waiting sign-in has this code.',
   'hint.wrong_code': 'Check the code on the new device.',
-  'error.no_keys': 'Your organization has no key service.',
+  'error.no_keys': 'Your organization has not set up encryption keys.',
   'hint.no_keys': 'Contact the server administrator.',
   'error.identity_changed': 'The identity of the sign-in service has changed.',
   'hint.identity_changed': 'Open your account page to compare the fingerprints.',

@@ -5,7 +5,7 @@ export default {
   'certificate.checking': '証明書を確認しています…',
   'certificate.uncertified': '未認定',
   'certificate.invalid': '証明書が無効です',
-  'certificate.certified.detail': '{organization} の鍵管理サービスが{kind}として認定しています。',
+  'certificate.certified.detail': '{organization} が{kind}として認定しています。',
   'certificate.uncertified.detail': '検証できる証明書がないため、誰が運用しているかはわかりません。',
   'certificate.invalid.detail': '証明書が偽造されているか、期限切れか、別のサービスのものです。',
   'certificate.basis.account': 'このブラウザーでサインインしたことのある組織です。',

@@ -594,7 +594,7 @@ export default {
   'hint.unconfirmed': 'アカウント画面で承認の手順を確認してください。',
   'error.wrong_code': 'このコードに一致するサインインはありません。',
   'hint.wrong_code': '新しいデバイスのコードを確認してください。',
-  'error.no_keys': '組織に鍵管理サービスが設定されていません。',
+  'error.no_keys': '組織の暗号鍵が設定されていません。',
   'hint.no_keys': 'サーバーの管理者にお問い合わせください。',
   'error.identity_changed': '認証サービスの証明書が変わっています。',
   'hint.identity_changed': 'アカウントのページでフィンガープリントを確認してください。',

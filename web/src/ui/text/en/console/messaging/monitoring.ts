@@ -1,6 +1,6 @@
 export default {
   title: 'DLP and archives',
-  description: 'Data loss prevention (DLP) providers and archives receive each message. They are set up on the command line.',
+  description: 'Data loss prevention (DLP) providers and archives receive each message. Archives are set up on the command line.',
   feeds: 'Providers and archives',
   noFeeds: 'No DLP provider or archive is connected',
   kind: 'Type',

@@ -2,7 +2,7 @@ import type english from '../../../en/console/messaging/monitoring';
 
 export default {
   title: 'DLP とアーカイブ',
-  description: 'データ損失防止（DLP）プロバイダーとアーカイブは、すべてのメッセージを受け取ります。設定はコマンドラインで行います。',
+  description: 'データ損失防止（DLP）プロバイダーとアーカイブは、すべてのメッセージを受け取ります。アーカイブの設定はコマンドラインで行います。',
   feeds: 'プロバイダーとアーカイブ',
   noFeeds: '接続されている DLP プロバイダーやアーカイブはありません',
   kind: '種類',
