@@ -34,13 +34,15 @@ func (r *release) writeProgram(program, arch string) (t target, err error) {
 	if err != nil {
 		return t, err
 	}
+	units := []string{"deploy/edge"}
 	if program == relayProgram {
-		units, err := r.readTracked("deploy/turn/sotto*", "deploy/turn/sysusers.conf")
-		if err != nil {
-			return t, err
-		}
-		manual = append(manual, units...)
+		units = []string{"deploy/turn/sotto*", "deploy/turn/sysusers.conf"}
 	}
+	unitFiles, err := r.readTracked(units...)
+	if err != nil {
+		return t, err
+	}
+	manual = append(manual, unitFiles...)
 	name := strings.TrimPrefix(program, "sotto-") + "_" + arch // a pattern for the tarball of sotto, *_linux_ARCH.tar.gz, must not match
 	archive, err := r.createTar(r.nameArtifact(name), append(manual, entry{path: program, mode: 0o755, content: binary}))
 	if err != nil {

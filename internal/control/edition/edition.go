@@ -26,7 +26,11 @@ func (e Edition) RenameCommands(message string) string {
 	var pairs []string
 	switch e {
 	case Edge:
-		pairs = []string{"`sotto serve", "`sotto-edge serve", "`sotto doctor", "`sotto-edge doctor"}
+		pairs = []string{
+			"`sotto serve", "`sotto-edge serve", "`sotto doctor", "`sotto-edge doctor",
+			"run `sotto setup kernel-forwarding on`, set core.kernelForwarding in the Helm chart, or ", "",
+			" (in the image, with the entry point sotto-with-ebpf)", "",
+		}
 	case TURN: // messages quote `sotto serve` where they need the admin listener
 		pairs = []string{
 			"`sotto serve", "`sotto-turn serve --admin", "`sotto turn", "`sotto-turn serve",

@@ -126,9 +126,11 @@ func TestRenameCommands(t *testing.T) {
 	}
 }
 
-func TestRelayHasItsOwnForwardingRemedy(t *testing.T) {
-	if got := TURN.RenameCommands(capability.KernelForwardingRemedy); strings.Contains(got, "`sotto ") || strings.Contains(got, "core.") {
-		t.Error(got)
+func TestSmallProgramsHaveTheirOwnForwardingRemedy(t *testing.T) {
+	for _, e := range []Edition{Edge, TURN} {
+		if got := e.RenameCommands(capability.KernelForwardingRemedy); strings.Contains(got, "`sotto ") || strings.Contains(got, "core.") {
+			t.Error(got)
+		}
 	}
 }
 

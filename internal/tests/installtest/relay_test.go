@@ -13,23 +13,23 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
-// TestRelayQuickStart follows docs/operate/turn.md on a machine that runs Janus.
+// TestRelayQuickStart follows docs/start/relay.md on a machine that runs Janus.
 func TestRelayQuickStart(t *testing.T) {
 	runInBothLayouts(t, func(t *testing.T, behindNAT bool) {
 		m := bootRelayMachine(t, behindNAT, "janus", "chromium")
 		m.startJanus()
 		ca, flags := m.startCA()
-		out := m.run(adaptCommands(readBlock(t, "operate/turn.md", "apt install")) + flags)
+		out := m.run(adaptCommands(readBlock(t, "start/relay.md", "apt install")) + flags)
 		t.Log(out)
 		must.Succeed(t, contains(out, "issued for "+hostName, "forwards in the kernel", "Janus"))
 		must.Get(ca.FetchCertificate(t.Context(), relayAddress+":5349", hostName))(t)
 		settings := parseSettings(t, out, 3)
 		callJanus(t, settings)
-		m.run(adaptCommands(readBlock(t, "operate/turn.md", "ctl turn list")))
+		m.run(adaptCommands(readBlock(t, "start/relay.md", "ctl turn list")))
 
 		m.run("echo " + settings.Secret + " > /mnt/test/secret.txt")
 		// This has the machine's files, and the network outside it.
-		t.Log(run(t, "nsenter", "--target", m.pid, "--mount", "--root", "env", "-i", "sh", "-ec", adaptCommands(readBlock(t, "operate/turn.md", "sotto-turn test"))))
+		t.Log(run(t, "nsenter", "--target", m.pid, "--mount", "--root", "env", "-i", "sh", "-ec", adaptCommands(readBlock(t, "start/relay.md", "sotto-turn test"))))
 	})
 }
 
