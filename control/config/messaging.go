@@ -10,7 +10,7 @@ type Messaging struct {
 
 	ContentServices bool `toml:"content_services" console:"true" doc:"Run the content process, so that the officers can consent to search and the other content services in the console. After sotto content enable, it runs regardless."`
 
-	ContentTokenFile string `toml:"content_token_file" file:"read" doc:"File with the token that a content process on another machine connects with (sotto content serve --server). It lets its holder read and delay ciphertext, but decrypt nothing. Empty: none may connect."`
+	ContentTokenFile string `toml:"content_token_file" file:"read" doc:"File with the token that a content process on another machine connects with (sotto content serve --server). It lets its holder read, delay and delete ciphertext, but decrypt nothing. Empty: none may connect."`
 
 	MessagingFederation
 	MessagingFiles

@@ -5,7 +5,7 @@ import "net/url"
 // MessagingPush configures Web Push notifications of messages.
 type MessagingPush struct {
 	PushEnabled bool   `toml:"push_enabled" doc:"Notify subscribed browsers of new messages through their vendors' push services. A notification has no content. Needs outbound HTTPS, directly or through HTTPS_PROXY."`
-	PushContact string `toml:"push_contact" doc:"mailto: or https: URI at which a push service can contact the operator (RFC 8292). Empty: server.url."`
+	PushContact string `toml:"push_contact" doc:"mailto: or https: URI at which a push service can contact the operator (RFC 8292). Empty: server.url, or the certificate's name."`
 }
 
 func defaultMessagingPush() MessagingPush {

@@ -69,7 +69,7 @@ func (a Administration) Handler() http.Handler {
 		return Rotated{Current: current}, err
 	})
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		tell(w, refusal{Status: http.StatusNotFound, Code: "not_found", Detail: "no such resource: " + r.Method + " " + r.URL.Path, Hint: "see docs/operate/kms.md for the available routes"})
+		tell(w, refusal{Status: http.StatusNotFound, Code: "not_found", Detail: "no such resource: " + r.Method + " " + r.URL.Path, Hint: "see docs/reference/kms.md#administration-api for the available routes"})
 	})
 	return mux
 }

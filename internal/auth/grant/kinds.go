@@ -1,43 +1,43 @@
 package grant
 
-// Kind is a type of credential. Its values are stored. Each needs a row in docs/administer/access.md and in the
-// table of internal/tests/accesstest, which finds the constants in this file.
+// Kind is a type of credential. Its values are stored. Each needs a row in the table of
+// internal/tests/accesstest. The comments of the constants are the text of docs/reference/grants.md.
 type Kind string
 
 // The kinds of the appliance.
 const (
-	AdminToken         Kind = "admin-token" // a named one
-	OpenerToken        Kind = "opener-token"
-	HostToken          Kind = "host-token"
-	JoinToken          Kind = "join-token"
-	RejoinToken        Kind = "rejoin-token"
-	ViewerToken        Kind = "viewer-token"
-	IngestToken        Kind = "ingest-token"
-	StreamKey          Kind = "stream-key"
-	ClusterToken       Kind = "cluster-token"
-	ApplicationKey     Kind = "application-key"
-	ApplicationToken   Kind = "application-token"
-	ApplicationWebhook Kind = "application-webhook"
-	Webhook            Kind = "webhook"
-	CalendarFeed       Kind = "calendar-feed"
+	AdminToken         Kind = "admin-token"         // Named admin token. Also ends with the issuer's role.
+	OpenerToken        Kind = "opener-token"        // Token that creates meetings. Also ends with the issuer's role.
+	HostToken          Kind = "host-token"          // Host link. Also ends with a reset of the room's links; the `oauth-grant` or `application-key` that obtained it.
+	JoinToken          Kind = "join-token"          // Five-minute token for one room; not listed. Also ends with the device's sign-out; a reset of the room's links.
+	RejoinToken        Kind = "rejoin-token"        // Token that resumes one participant session; not listed. Also ends with the device's sign-out; a reset of the room's links; the meeting.
+	ViewerToken        Kind = "viewer-token"        // WHEP token; transferable only if the admin API issued it. Also ends with a reset of the room's links; if a host issued it, the device's sign-out and the meeting.
+	IngestToken        Kind = "ingest-token"        // Token of an encoder. Also ends with a reset of the room's links; the issuer's role.
+	StreamKey          Kind = "stream-key"          // Stream key. Also ends with a reset of the room's links; the issuer's role.
+	ClusterToken       Kind = "cluster-token"       // Token that admits a node. Also ends with the issuer's role; its use.
+	ApplicationKey     Kind = "application-key"     // API key of an application. Also ends with the issuer's role.
+	ApplicationToken   Kind = "application-token"   // Join token under an application key; not listed. Also ends with its key.
+	ApplicationWebhook Kind = "application-webhook" // Webhook that an application key has registered. Also ends with its key.
+	Webhook            Kind = "webhook"             // Webhook of a user or bot. Also ends with a sign-out of all devices.
+	CalendarFeed       Kind = "calendar-feed"       // URL of a calendar feed. Also ends with its replacement.
 )
 
 // The kinds of the identity service.
 const (
-	Device     Kind = "device"
-	Invitation Kind = "invitation"
-	ResetCode  Kind = "reset-code"
-	BotKey     Kind = "bot-key"
-	OAuthGrant Kind = "oauth-grant"
+	Device     Kind = "device"      // A sign-in, with its tokens and its push subscription. Also ends with its sign-out.
+	Invitation Kind = "invitation"  // Code that creates an account. Also ends with the issuer's role; its use.
+	ResetCode  Kind = "reset-code"  // Password reset code. Also ends with the issuer's role; its use; a change of the password.
+	BotKey     Kind = "bot-key"     // Key of a bot.
+	OAuthGrant Kind = "oauth-grant" // A user's approval of an application. Also ends with a sign-out of all devices.
 
-	ClientSecret Kind = "oauth-client-secret"
-	SCIMToken    Kind = "scim-token"
+	ClientSecret Kind = "oauth-client-secret" // Secret of an OAuth client. Also ends with the issuer's role, if the client has signed sign-in.
+	SCIMToken    Kind = "scim-token"          // Token of a SCIM directory. Also ends with the issuer's role.
 )
 
 // The kinds of the KMS, which stores them as the sources of resources.
 const (
-	IncomingWebhook Kind = "incoming-webhook"
-	SpaceAddress    Kind = "space-address" // a mail address
+	IncomingWebhook Kind = "incoming-webhook" // URL of an incoming webhook. Also ends with its regeneration.
+	SpaceAddress    Kind = "space-address"    // Mail address of a space. Also ends with its regeneration.
 )
 
 // IsTransferable reports whether an administrator can give a grant of this kind another issuer.

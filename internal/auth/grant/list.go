@@ -14,7 +14,7 @@ var (
 // Filter selects one page of the grants that have neither expired nor been revoked, newest first.
 type Filter struct {
 	Account string `query:"account" pattern:"^[A-Za-z0-9_-]{0,64}$" doc:"Only the grants that this account has issued."`
-	Kind    Kind   `query:"kind" pattern:"^[a-z-]{0,32}$" doc:"Only this kind; see docs/administer/access.md."`
+	Kind    Kind   `query:"kind" pattern:"^[a-z-]{0,32}$" doc:"Only this kind; see docs/reference/grants.md."`
 	Cursor  string `query:"cursor" pattern:"^([0-9]{1,18}[.][a-z0-9_]{1,64})?$" doc:"The value of next in the previous page."`
 	Limit   int    `query:"limit" minimum:"1" maximum:"1000" default:"200"`
 }

@@ -22,35 +22,35 @@ import (
 // Permission allows a group of operations.
 type Permission string
 
-// The permissions. docs/operate/admin-access.md describes them.
+// The permissions. Their comments are the text of docs/reference/permissions.md.
 const (
-	StatusRead         Permission = "status:read"
-	ConfigRead         Permission = "config:read"
-	ConfigWrite        Permission = "config:write"
-	MeetingsRead       Permission = "meetings:read"
-	MeetingsWrite      Permission = "meetings:write"
-	MeetingsCreate     Permission = "meetings:create"
-	RecordingsRead     Permission = "recordings:read"
-	RecordingsWrite    Permission = "recordings:write"
-	RecordingsDownload Permission = "recordings:download"
-	RecordingsDelete   Permission = "recordings:delete"
-	TURNRead           Permission = "turn:read"
-	TURNWrite          Permission = "turn:write"
-	SIPRead            Permission = "sip:read"
-	SIPWrite           Permission = "sip:write"
-	CDRsRead           Permission = "cdrs:read"
-	MessagingRead      Permission = "messaging:read"
-	MessagingWrite     Permission = "messaging:write"
-	NodesWrite         Permission = "nodes:write"
-	ClusterWrite       Permission = "cluster:write"
-	BackupsWrite       Permission = "backups:write"
-	AuditRead          Permission = "audit:read"
-	HistoryRead        Permission = "history:read"
-	LogsRead           Permission = "logs:read"
-	ReportsRead        Permission = "reports:read"
-	TokensRead         Permission = "tokens:read"
-	TokensCreate       Permission = "tokens:create"
-	TokensRevoke       Permission = "tokens:revoke"
+	StatusRead         Permission = "status:read"         // Health, `doctor`, nodes, webhook queues, backup status
+	ConfigRead         Permission = "config:read"         // The masked configuration, and validation
+	ConfigWrite        Permission = "config:write"        // Changing the settings
+	MeetingsRead       Permission = "meetings:read"       // Meetings, participants and their quality
+	MeetingsWrite      Permission = "meetings:write"      // Ending meetings, removing participants, encryption policies
+	MeetingsCreate     Permission = "meetings:create"     // Creating rooms, and issuing tokens that join any room
+	RecordingsRead     Permission = "recordings:read"     // The list of recordings
+	RecordingsWrite    Permission = "recordings:write"    // Starting and stopping recordings and live streams
+	RecordingsDownload Permission = "recordings:download" // The content of recordings
+	RecordingsDelete   Permission = "recordings:delete"   // Deleting recordings
+	TURNRead           Permission = "turn:read"           // TURN allocations
+	TURNWrite          Permission = "turn:write"          // Deleting TURN allocations
+	SIPRead            Permission = "sip:read"            // SIP settings and live calls
+	SIPWrite           Permission = "sip:write"           // Changing SIP settings and live calls
+	CDRsRead           Permission = "cdrs:read"           // Call detail records and SIP traces
+	MessagingRead      Permission = "messaging:read"      // Messaging settings; spaces and their members
+	MessagingWrite     Permission = "messaging:write"     // Changing messaging settings and spaces; expiry and erasure; whether an account is under a legal hold
+	NodesWrite         Permission = "nodes:write"         // Draining and upgrading nodes, resuming webhooks
+	ClusterWrite       Permission = "cluster:write"       // Cluster membership, join tokens, and the tokens of SIP gateways and of streaming and captions connectors
+	BackupsWrite       Permission = "backups:write"       // Starting a backup
+	AuditRead          Permission = "audit:read"          // The activity log, and the metadata of messages and files
+	HistoryRead        Permission = "history:read"        // The meeting history
+	LogsRead           Permission = "logs:read"           // Recent logs
+	ReportsRead        Permission = "reports:read"        // Usage reports and storage use
+	TokensRead         Permission = "tokens:read"         // Listing named tokens and other grants
+	TokensCreate       Permission = "tokens:create"       // Creating named tokens and application keys; transferring grants
+	TokensRevoke       Permission = "tokens:revoke"       // Revoking named tokens and other grants
 )
 
 // Operator is the role that has every permission.

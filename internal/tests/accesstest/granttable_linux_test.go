@@ -163,15 +163,11 @@ func listStringConstants(t *testing.T, library, typeName string) (values []strin
 	return values
 }
 
-// No kind of credential escapes the table or the manual (N12).
+// No kind of credential escapes the table (N12).
 func TestGrantTableIsComplete(t *testing.T) {
-	manual := string(must.Get(os.ReadFile("../../../docs/administer/access.md"))(t))
 	for _, kind := range listStringConstants(t, "auth/grant", "Kind") {
 		if !slices.ContainsFunc(grantTable, func(r grantRow) bool { return string(r.kind) == kind }) {
 			t.Errorf("add the kind %s to grantTable", kind)
-		}
-		if !strings.Contains(manual, "\n| `"+kind+"` |") {
-			t.Errorf("add the kind %s to docs/administer/access.md", kind)
 		}
 	}
 	for _, audience := range listStringConstants(t, "token", "Audience") {

@@ -8,7 +8,7 @@ import (
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
-// modelSpace restates the rules of docs/use/messaging.md. It shares no code with the servers.
+// modelSpace restates the rules of docs/reference/messaging.md. It shares no code with the servers.
 type modelSpace struct {
 	resource          kmswire.Resource // as last read
 	firstKey          kmswire.URI

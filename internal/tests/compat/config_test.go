@@ -40,6 +40,7 @@ func TestConfiguration(t *testing.T) {
 	}
 	compatlist.Check(t, "config.txt", current, nil)
 	compatlist.CheckReference(t, "configuration.md", reference.String())
+	compatlist.CheckReference(t, "ports.md", formatPortsReference(t, current))
 
 	// The list is itself a configuration file.
 	run(t, binary, "config", "check", "testdata/config.txt")

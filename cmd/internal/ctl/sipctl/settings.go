@@ -19,7 +19,7 @@ import (
 
 // settingArgs are assignments to the JSON fields of a trunk, route, account or policy.
 type settingArgs struct {
-	Settings []string `arg:"" name:"key=value" sep:"none" help:"Settings to change; docs/operate/sip.md and docs/operate/sip-trunks.md list the keys. A list is separated by commas, KEY= empties a text or list, and a key with the suffix File, as in passwordFile=FILE, reads the value from a file, as passwords require."`
+	Settings []string `arg:"" name:"key=value" sep:"none" help:"Settings to change; see docs/reference/sip-settings.md. A list is separated by commas, KEY= empties a text or list, and a key with the suffix File, as in passwordFile=FILE, reads the value from a file, as passwords require."`
 }
 
 type sipName struct {

@@ -44,12 +44,12 @@ func NewDatabaseCheck(db *store.Monitor, cfg config.Config, self node.ID, listNo
 			r.databaseDown = true
 			r.AddSinglePoint(Database, fmt.Sprintf("the database does not answer node %s, or commits no writes", self), "restore the primary and its synchronous standby, or promote the standby")
 		case connected == 0:
-			r.AddSinglePoint(Database, "the database has no standby", "add a synchronous standby, unless your provider replicates the storage (docs/operate/backup.md#database-failover)")
+			r.AddSinglePoint(Database, "the database has no standby", "add a synchronous standby, unless your provider replicates the storage (docs/operate/storage.md#database-failover)")
 		case synchronous == 0:
 			r.AddSinglePoint(Database, "the database has no synchronous standby, so a failover loses acknowledged writes", "set synchronous_standby_names, or synchronous_mode in Patroni")
 		default:
 			r.AddUnobserved(Database, "automatic failover of the database",
-				"test that writes resume after the loss of the primary's machine, and of the standby's (docs/operate/backup.md#database-failover)")
+				"test that writes resume after the loss of the primary's machine, and of the standby's (docs/operate/storage.md#database-failover)")
 		}
 	}
 }
