@@ -24,7 +24,7 @@ var (
 )
 
 // Review is what a person must check after the KMS was restored from a backup that is older than the
-// appliance's (docs/use/messaging.md#lost-keys). Only the appliance vouches for Added and Removed, so never
+// appliance's (docs/operate/messaging.md#recover-spaces-after-losing-keys). Only the appliance vouches for Added and Removed, so never
 // confirm them automatically.
 type Review struct {
 	// Lost means that the KMS does not know the space. All members are then in Added.

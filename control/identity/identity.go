@@ -262,7 +262,7 @@ func (s *Service) Operator() http.Handler {
 	})
 }
 
-// WithOAuth adds the OAuth endpoints (docs/develop/bots.md#oauth-20) to the handler of the service's own HTTPS
+// WithOAuth adds the OAuth endpoints (docs/develop/oauth.md) to the handler of the service's own HTTPS
 // listener. They carry codes and secrets, so no other transport may serve them. It returns next if
 // Config.OAuthIssuer is empty.
 func WithOAuth(s *Service, next http.Handler) http.Handler { return s.grants.AddOAuthEndpoints(next) }

@@ -3,13 +3,13 @@
 //
 // Declare tables and queries with [NewDomain], call [Open], then use [Store.Update] and
 // [Store.View]. The package owns connections, transactions and schema versions; each Domain owns
-// its SQL. docs/operate/storage.md#databases covers both engines for operators.
+// its SQL. docs/operate/storage.md covers both engines for operators.
 //
 // Guarantees:
 //   - A write that Update has acknowledged is on disk, including on synchronous standbys.
 //   - Transactions are serializable on both engines.
 //   - Conflicts and failovers are retried for a bounded time, and then reported.
-//   - A lost client or server is detected by the other side (docs/operate/storage.md#timeouts).
+//   - A lost client or server is detected by the other side (docs/reference/storage.md#timeouts).
 //   - A commit whose outcome cannot be determined returns ErrUnknown, never success.
 //   - A database written by a newer version is not modified.
 //   - With [DetectRewinds], the loss of an acknowledged write is noticed before the database is used again.

@@ -14,7 +14,7 @@ const (
 	ApplicationKMS Audience = "app-kms"
 )
 
-// The OAuth scopes (docs/develop/bots.md#oauth-20).
+// The OAuth scopes (docs/develop/oauth.md).
 const (
 	ScopeProfile       = "profile"
 	ScopeDirectory     = "directory"

@@ -1,4 +1,4 @@
-// Package xmppaddr maps between XMPP addresses (RFC 7622) and accounts (docs/operate/xmpp.md#addresses).
+// Package xmppaddr maps between XMPP addresses (RFC 7622) and accounts (docs/reference/xmpp.md#addresses).
 //
 // A contact's account spells out its JID, so the KMS's member list alone says where the messages of a
 // conversation go. Each JID has exactly one account.

@@ -1,5 +1,5 @@
 // Package restoremark tells a KMS that it was restored from a backup, so that clients ask a member
-// before they undo the member changes that it has lost (docs/use/messaging.md#lost-keys).
+// before they undo the member changes that it has lost (docs/operate/messaging.md#recover-spaces-after-losing-keys).
 //
 // A restore calls [Write], because it must leave the database equal to the backup. The KMS calls
 // [Apply] at its next start.

@@ -1,2 +1,2 @@
-// Package idletest measures what the idle nodes of a cluster cost (docs/operate/cluster.md#capacity).
+// Package idletest measures what the idle nodes of a cluster cost (docs/reference/cluster.md#capacity).
 package idletest

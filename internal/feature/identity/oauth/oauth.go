@@ -1,5 +1,5 @@
 // Package oauth parses and validates the messages of the OAuth 2.0 authorization server
-// (docs/develop/bots.md#oauth-20).
+// (docs/develop/oauth.md).
 //
 // Start with [ParseForm]. The package keeps no state: clients, codes and grants belong to the
 // identity service. Errors never quote their input, so they can be sent as error_description.

@@ -1,5 +1,5 @@
 // Package calendarfeed serves each user's scheduled meetings as an iCalendar feed with a secret URL
-// (docs/administer/calendar.md). Start with [Open].
+// (docs/use/calendar.md). Start with [Open].
 //
 // A feed is a grant, and its secret is a MAC of the grant's ID, so the database holds no secret. The
 // appliance writes the feed, which therefore has no encrypted title.

@@ -1,5 +1,5 @@
 // Package calendar is the appliance's side of meetings in spaces and of the calendar connector
-// (docs/administer/calendar.md). It stores ciphertext beside the scheduled meetings of package signaling.
+// (docs/use/calendar.md). It stores ciphertext beside the scheduled meetings of package signaling.
 //
 // Call [New] and [Service.Register].
 package calendar

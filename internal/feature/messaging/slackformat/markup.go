@@ -9,7 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
-// This file writes the markup of messages (docs/use/messaging.md#formatting), which has no escape character.
+// This file writes the markup of messages (docs/use/messaging.md#format-text), which has no escape character.
 
 const fence = "```"
 

@@ -1,6 +1,6 @@
 package wire
 
-// Names and limits of document previews (docs/administer/compliance.md#document-previews).
+// Names and limits of document previews (docs/operate/messaging.md#show-previews-of-documents).
 const (
 	PreviewService = "preview"
 	// TypePreview is the event that the files of the message Event.Sequence have new previews.

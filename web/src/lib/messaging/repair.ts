@@ -1,4 +1,4 @@
-// Repairs a space whose KMS resource is lost or outdated (docs/use/messaging.md#lost-keys). Only the accounts
+// Repairs a space whose KMS resource is lost or outdated (docs/operate/messaging.md#recover-spaces-after-losing-keys). Only the accounts
 // that the user has seen and selected reach the KMS.
 
 import type { Kms } from '../account/kms';

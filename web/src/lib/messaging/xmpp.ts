@@ -1,4 +1,4 @@
-// The accounts of XMPP contacts, which spell out their addresses (docs/operate/xmpp.md#addresses).
+// The accounts of XMPP contacts, which spell out their addresses (docs/reference/xmpp.md#addresses).
 
 const suffix = '@xmpp.invalid';
 const maxAccountLength = 256;

@@ -1,5 +1,5 @@
 // Parses a message into a tree of a few safe elements, in linear time. The syntax is the part of Markdown
-// that ordinary text does not contain by accident (docs/use/messaging.md#formatting). HTML is never
+// that ordinary text does not contain by accident (docs/use/messaging.md#format-text). HTML is never
 // interpreted, images are never loaded, and links are http, https or mailto.
 
 import { parseInline } from './format/inline';

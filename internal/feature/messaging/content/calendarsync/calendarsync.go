@@ -1,4 +1,4 @@
-// Package calendarsync is the calendar connector (docs/administer/calendar.md): a content service that writes
+// Package calendarsync is the calendar connector (docs/use/calendar.md): a content service that writes
 // users' meetings to their CalDAV calendars, and gives a link to events whose location is @sotto.
 //
 // Guarantees:

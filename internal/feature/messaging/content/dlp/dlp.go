@@ -1,5 +1,5 @@
 // Package dlp implements the plaintext service that has the organization's data loss prevention
-// providers check each message (docs/administer/compliance.md#data-loss-prevention).
+// providers check each message (docs/administer/compliance.md#check-messages-with-a-dlp-provider).
 //
 // List [Definition] in the content process, and configure providers with [SetProvider] or in the
 // console.

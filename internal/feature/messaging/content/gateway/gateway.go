@@ -1,5 +1,5 @@
 // Package gateway implements the API gateway: a plain JSON API to messaging for programs that cannot
-// encrypt (docs/develop/bots.md#api-gateway).
+// encrypt (docs/develop/bots.md#using-the-api-gateway).
 //
 // Host [NewDefinition] in a content process. For each token the gateway is an ordinary client: a
 // device of the account that has approved it.

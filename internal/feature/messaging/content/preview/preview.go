@@ -1,5 +1,5 @@
 // Package preview implements the plaintext service that renders the first pages of documents
-// (docs/administer/compliance.md#document-previews).
+// (docs/operate/messaging.md#show-previews-of-documents).
 //
 // List [Definition] in the content process, and have the command [ConfineCommand] call [Confine].
 //

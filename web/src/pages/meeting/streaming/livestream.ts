@@ -1,4 +1,4 @@
-// The host's side of a live stream (docs/use/streaming.md). It starts the stream, gives the connector the
+// The host's side of a live stream (docs/operate/streaming.md). It starts the stream, gives the connector the
 // host's order, and starts the stream again when its connector is lost.
 
 import { base64url, utf8 } from '../../../lib/account/bytes';
