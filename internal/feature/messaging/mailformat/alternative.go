@@ -67,7 +67,8 @@ func countWords(text string) wordCounts {
 	}
 	for i, r := range text {
 		standsAlone := r > unicode.MaxASCII && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Thai, unicode.So)
-		if !standsAlone && (unicode.IsLetter(r) || unicode.IsNumber(r)) {
+		isSign := r == '-' && i > 0 && text[i-1] <= ' ' && text[i+1] >= '0' && text[i+1] <= '9'
+		if isSign || !standsAlone && (unicode.IsLetter(r) || unicode.IsNumber(r)) {
 			continue
 		}
 		inURL = inURL || strings.HasPrefix(text[i:], "://")

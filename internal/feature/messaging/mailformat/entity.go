@@ -70,13 +70,31 @@ func splitParts(body []byte, boundary string) (parts [][]byte) {
 func (e entity) decodeBody() (content []byte, isCopy bool) {
 	switch encoding, _ := parseParameters(e.header.Get("Content-Transfer-Encoding")); encoding {
 	case "base64":
-		return decodeBase64(e.body), true
+		encoded, footer := e.body, []byte(nil)
+		if mediaType := readToken(e.header.Get("Content-Type")); mediaType == "" || strings.HasPrefix(mediaType, "text/") {
+			encoded, footer = cutFooter(encoded)
+		}
+		return append(decodeBase64(encoded), footer...), true
 	case "x-uuencode", "uuencode", "x-uue":
 		return decodeUU(e.body), true
 	case "quoted-printable":
 		return decodeQuotedPrintable(e.body), true
 	}
 	return e.body, false
+}
+
+// cutFooter separates the plain text that some mailing lists append to base64. It follows an empty
+// line, or starts with a rule.
+func cutFooter(body []byte) (encoded, footer []byte) {
+	offset, followsEmptyLine := 0, false
+	for line := range bytes.Lines(body) {
+		text := bytes.TrimSpace(line)
+		if offset > 0 && (followsEmptyLine && bytes.ContainsAny(text, " .:") || bytes.HasPrefix(text, []byte("--")) || bytes.HasPrefix(text, []byte("__"))) {
+			return body[:offset], body[offset-1:]
+		}
+		offset, followsEmptyLine = offset+len(line), len(text) == 0
+	}
+	return body, nil
 }
 
 // decodeBase64 ignores characters outside the alphabet (RFC 2045 §6.8), and continues after padding.

@@ -14,8 +14,10 @@ const maxIndentation = 4
 
 var (
 	metaCharset  = lazyregexp.New(`(?i)<meta[^>]+charset=["']?([\w-]+)`)
-	linkTarget   = lazyregexp.New(`(?i)^(?:https?://|mailto:).`)
+	linkTarget   = lazyregexp.New(`(?i)^(?:https?://|mailto:|tel:).`)
 	unsafeInLink = lazyregexp.New(`[\s()<>]`)
+	nonDigit     = lazyregexp.New(`\D`)
+	lastDigits   = lazyregexp.New(`\d{1,7}$`) // a label may have the national form
 	dataImage    = lazyregexp.New(`^data:(image/(?:png|jpeg|gif|webp));base64,`)
 	// In an attribute, "&copy=1" is not a character reference.
 	terminatedReference = lazyregexp.New(`&#?\w+;`)
@@ -63,13 +65,13 @@ type htmlWriter struct {
 // convertHTML loads nothing.
 func convertHTML(source string) document {
 	var w htmlWriter
-	w.lossy = strings.Contains(source, "line-through") // style sheets are not evaluated
+	w.lossy = hasMeaningfulStyleSheet(source)
 	for source != "" {
 		text, t, rest := cutTag(source)
 		w.writeText(text)
 		w.applyStrike(t)
 		w.applyTag(t)
-		w.lossy, source = w.lossy || !t.isEnd && losesMeaning(t), rest
+		w.lossy, source = w.lossy || !t.isEnd && losesMeaning(t, w.target != ""), rest
 	}
 	w.closeLink()
 	w.closeStrike()
@@ -163,7 +165,8 @@ func (w *htmlWriter) applyTag(t tag) {
 	switch t.name {
 	case "br":
 		w.breaks++
-	case "div", "dt", "dd", "center", "section", "article", "header", "footer", "address", "caption":
+	case "div", "dt", "dd", "center", "section", "article", "header", "footer", "address", "caption",
+		"details", "summary", "figure", "figcaption", "main", "nav", "aside", "fieldset", "legend":
 		w.breakLine(1)
 	case "h1", "h2", "h3", "h4", "h5", "h6", "hr":
 		w.breakLine(2)
@@ -238,6 +241,10 @@ func (w *htmlWriter) closeLink() {
 	}
 	switch label := string(w.out[w.labelStart:]); {
 	case label == target, label+"/" == target, "mailto:"+label == target:
+	case strings.EqualFold(target[:len("tel:")], "tel:"): // messages have no such links
+		if !strings.HasSuffix(nonDigit().ReplaceAllString(label, ""), lastDigits().FindString(nonDigit().ReplaceAllString(target, ""))) {
+			w.out = append(w.out, " ("+escaped[len("tel:"):]+")"...)
+		}
 	case strings.ContainsAny(label, "[]\n"):
 		w.out = append(w.out, " <"+escaped+">"...)
 	default:

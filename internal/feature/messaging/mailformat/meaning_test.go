@@ -60,6 +60,14 @@ var documents = []struct {
 	{"<img src=https://example.org/chart.png>", "", true},
 	{"<a href=file://server/plan>plan</a>", "plan", true},
 	{"<ol type=a><li>a", "1. a", true},
+	{"Monday? <span style='color:#0070C0'>Tuesday</span>", "Monday? Tuesday", true},
+	{"<u>Al</u> Bo", "Al Bo", true},
+	{"<style>a{color:blue}</style><a href=http://x><u><font color=blue>a</a>", "[a](http://x)", false},
+	{"<style>.down{background:red}</style><b class=down>db1</b>", "db1", true},
+	{"<font face=Wingdings>J", "J", true},
+	{"<div style='display: flex'><span>12</span><span>50</span>", "1250", true},
+	{"<details><summary>More</summary>inner", "More\ninner", false},
+	{"<a href=tel:+15550100>Call</a> <a href=tel:+81312345678>03-1234-5678</a>", "Call (+15550100) 03-1234-5678", false},
 }
 
 func TestHTMLKeepsItsMeaning(t *testing.T) {
@@ -83,9 +91,16 @@ func TestAlternatives(t *testing.T) {
 		{"予定表を送\n付します", "予定表を送付します", "予定表を送\n付します"},
 		{"表示できません", "明日は休業です", "明日は休業です{original.txt=\ufeff表示できません}"},
 		{"a\nb\n7", "<table><tr><td>a<td>b<tr><td><td>7</table>", "| a | b |\n| --- | --- |\n|  | 7 |"},
+		{notice + " 120", notice + " -120", notice + " 120{original.html=" + notice + " -120}"},
 		{"Monday Friday", "<s>Monday</s> Friday", "~~Monday~~ Friday"},
 	} {
 		expectSummary(t, formatMultipart("alternative", "\n"+c[0], htmlHeader+c[1]), c[2])
+	}
+}
+
+func TestFooterAfterBase64(t *testing.T) {
+	for _, footer := range []string{"\nList footer", "____\nfooter"} {
+		expectSummary(t, "Content-Transfer-Encoding: base64\n\nYm9k\n\neQ==\n"+footer, "body\n"+strings.TrimSpace(footer))
 	}
 }
 
