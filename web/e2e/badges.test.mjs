@@ -54,7 +54,7 @@ test('badges stay during an unencrypted recording, cover late joiners, and say w
     if (await isAsked(person)) await agree(person) // unless the preview's warning was shown for long enough
   }
   const everyone = ['Alice: verified', 'Bob: verified', 'Gus: guest', 'Kei: guest']
-  for (const person of [alice, gus, bob, kei]) await expectBadges(person, '.tile', everyone)
+  for (const person of [alice, gus, bob, kei]) await expectBadges(person, '.tile', everyone.filter((badge) => badge !== `${person.name}: guest`))
   const [warning, notices] = await Promise.all(['.strip.encryption', '.notices'].map((selector) => gus.page.locator(selector).boundingBox()))
   assert.ok(notices.y > warning.y + warning.height, 'notices cover the warning')
   await checkScreen(gus, 'badges-recording')

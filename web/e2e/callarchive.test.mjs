@@ -25,7 +25,7 @@ before(async () => {
   [alice, bob] = await Promise.all(['Alice Moreau', 'Bob Ito'].map((name) => Device.open(browser, server, name, '/?camera=off', { viewport: laptop })))
   await alice.claim(server)
   await bob.signUp(await alice.invite(bob.email))
-  await Promise.all([alice, bob].map(({ page }) => page.click('.shell-nav a[href="/messages"]')))
+  await Promise.all([alice, bob].map(({ page }) => page.click('.shell-nav a[href^="/messages"]')))
   await alice.createGroup('Launch', ['Bob'])
   await bob.openSpace('Launch')
 }, options)
@@ -105,7 +105,7 @@ test('the recording plays for the current members, until its owner ends that', o
   await press(alice, 'details', 'add-members')
   await alice.pickPerson('Carol', 'Carol')
   await alice.click('confirm')
-  await carol.page.click('.shell-nav a[href="/messages"]')
+  await carol.page.click('.shell-nav a[href^="/messages"]')
   await carol.openSpace('Launch')
   await playCallRecording(carol)
   await carol.click('close')
@@ -122,7 +122,7 @@ test('the recording plays for the current members, until its owner ends that', o
 
 test('a client that does not show that the chat is saved is left out of the copy', options, async () => {
   await alice.page.keyboard.press('Escape')
-  await alice.page.click('.shell-nav a[href="/messages"]')
+  await alice.page.click('.shell-nav a[href^="/messages"]')
   await alice.openSpace('Launch')
   await startCall(alice)
   await carol.click('decline-call')

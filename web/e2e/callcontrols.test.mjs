@@ -11,7 +11,7 @@ const server = new Server()
 const options = { timeout: 180_000 }
 let browser, alice, phone
 
-const visit = ({ page }, path) => page.click(`.shell-nav a[href="${path}"]`)
+const visit = ({ page }, path) => page.click(`.shell-nav a[href^="${path}"]`)
 const readSources = ({ page }) => page.evaluate(() => ['microphone', 'camera'].filter((source) => window.sotto.state.own[source].on))
 
 async function connectAudioCall() {
@@ -39,7 +39,6 @@ test('an audio call leaves the camera off', options, connectAudioCall)
 
 test('a call does not cover the conversation on a phone', options, async () => {
   await visit(phone, '/messages')
-  await phone.openSpace('Alice Moreau')
   await until('the call is a one-line bar above the conversation', async () => {
     const [bar, header] = await Promise.all(['.meeting.floating', '.msg-main .msg-bar'].map((selector) => phone.page.locator(selector).boundingBox()))
     return bar.height < 60 && bar.y + bar.height <= header.y

@@ -42,7 +42,7 @@ before(async () => {
   await alice.claim(server)
   await bob.signUp(await alice.invite(bob.email))
   await bob.page.goto('about:blank') // he misses the call
-  await alice.page.click('.shell-nav a[href="/messages"]')
+  await alice.page.click('.shell-nav a[href^="/messages"]')
   await alice.createGroup('Launch', ['Bob'])
 }, options)
 
