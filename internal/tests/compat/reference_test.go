@@ -33,7 +33,7 @@ func TestPermissionsReference(t *testing.T) {
 		"Each operation of the [admin API](../operate/admin-access.md) needs one permission, which its OpenAPI\n" +
 		"description gives as `x-permission`. A caller without it gets status 403.\n\n" +
 		"The role `operator` has every permission. The roles `viewer` and `integration` exist only for tokens.\n" +
-		"An [account's roles](../administer/accounts.md#roles) also decide what it can do with users and keys.\n\n" +
+		"An [account's roles](../administer/accounts.md#assigning-roles) also decide what it can do with users and keys.\n\n" +
 		"| Permission | Allows | Other roles that have it |\n|---|---|---|\n"
 	for _, c := range listConstants(t, "../../control/adminaccess/roles.go", "Permission") {
 		var holders []string
