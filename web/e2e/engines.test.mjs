@@ -94,6 +94,38 @@ test('WebKitGTK signs in and converses, also offline', { timeout, skip: needsToo
   await converse(await openWebKitPage(t), 'WebKit')
 })
 
+test('a browser without WebRTC is told so in the preview, at the join and as a viewer', { timeout }, async () => {
+  const guest = await Device.open(browser, server, 'Gus')
+  await guest.page.addInitScript(() => delete window.RTCPeerConnection)
+  await guest.page.goto(`${server.url}/?name=Gus&camera=off&microphone=off`)
+  await guest.click('new')
+  await guest.see('.room-encryption', 'WebRTC')
+  await guest.click('join')
+  await guest.see('body', 'use a different one')
+  await guest.page.goto(guest.page.url().replace('/m/', '/watch/'))
+  await guest.see('body', 'WebRTC')
+  await guest.page.close()
+})
+
+test('a meeting starts while the storage does not answer', { timeout }, async () => {
+  const guest = await Device.open(browser, server, 'Gus')
+  await guest.click('new') // creates the vault
+  const blocker = await guest.page.context().newPage()
+  await blocker.goto(`${server.url}/icons/icon-192.png`)
+  await blocker.evaluate(() => new Promise((resolve) => {
+    indexedDB.open('sotto').onsuccess = ({ target }) => {
+      const store = target.result.transaction('account', 'readwrite').objectStore('account')
+      const hold = () => { store.count().onsuccess = () => resolve(hold()) }
+      hold()
+    }
+  }))
+  await guest.page.goto(`${server.url}/?name=Gus&camera=off&microphone=off`)
+  await guest.click('new')
+  await guest.click('join')
+  await guest.see('.tile', 'Gus')
+  await guest.page.context().close()
+})
+
 test('without a trusted certificate there is no service worker, and drafts survive all the same', { timeout }, async () => {
   await alice.createGroup('Notes', [])
   await alice.composer().fill('Half a sentence')

@@ -8,6 +8,8 @@ interface StoredRecord { readonly iv: Uint8Array<ArrayBuffer>; readonly data: Ar
 type Lock = <T>(work: () => Promise<T>) => Promise<T>;
 
 const storeName = 'records';
+/** WebKit can leave a request unanswered, which would hold the lock for good. */
+const timeoutMs = 10_000;
 const encoder = new TextEncoder();
 
 /** Each call names the sign-in that it is for, and fails if that has ended. Names are not encrypted. */
@@ -92,6 +94,7 @@ export class CacheStore {
     // of over 64 KiB can complete before it has its result.
     if (mode === 'readwrite') transaction.commit();
     await new Promise((resolve, reject) => {
+      setTimeout(reject, timeoutMs, 'timeout');
       transaction.oncomplete = resolve;
       transaction.onabort = () => reject(transaction.error);
     });
@@ -102,6 +105,7 @@ export class CacheStore {
     return new Promise((resolve, reject) => {
       const request = indexedDB.open(this.databaseName, 1);
       request.onupgradeneeded = () => request.result.createObjectStore(storeName);
+      setTimeout(reject, timeoutMs, 'timeout');
       request.onerror = () => reject(request.error);
       request.onsuccess = () => {
         const database = request.result;

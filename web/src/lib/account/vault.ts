@@ -8,6 +8,8 @@ import type { Contents, Vault } from './vaultrecords';
 export type { Vault };
 
 const store = 'account';
+/** WebKit can leave a request unanswered, as when a page that it has suspended holds a transaction. */
+const timeoutMs = 10_000;
 
 /** The vault of this origin. Without IndexedDB, as in some private windows, it lasts as long as the page. */
 export async function openVault(database = 'sotto', findLockKey?: FindLockKey): Promise<Vault> {
@@ -26,6 +28,7 @@ function openDatabase(name: string): Promise<IDBDatabase> {
 
 function settled<T>(request: IDBRequest<T>): Promise<T> {
   return new Promise((resolve, reject) => {
+    setTimeout(reject, timeoutMs, 'timeout');
     request.onsuccess = () => resolve(request.result);
     request.onerror = () => reject(request.error);
   });
@@ -33,17 +36,23 @@ function settled<T>(request: IDBRequest<T>): Promise<T> {
 
 function openRecords(first: IDBDatabase): RecordStore {
   let connection = Promise.resolve(first);
+  let stalledUntil = 0; // so that a sequence of operations waits only once
   // WebKit closes the connections of a page in the background, not always with an event. Every operation is safe to repeat.
   const useDatabase = <T>(operate: (db: IDBDatabase) => Promise<T>): Promise<T> => {
+    if (Date.now() < stalledUntil) return Promise.reject(new Failure('browser_storage', 'timeout'));
     const used = connection;
     return used.then(operate).catch(() => {
       if (connection === used) connection = used.then((db) => db.close(), () => undefined).then(() => openDatabase(first.name));
       return connection.then(operate);
-    }).catch((e: unknown) => { throw new Failure('browser_storage', String(e)); });
+    }).catch((e: unknown) => {
+      if (e === 'timeout') stalledUntil = Date.now() + 3 * timeoutMs;
+      throw new Failure('browser_storage', String(e));
+    });
   };
   const transact = (change: (s: IDBObjectStore) => void) => useDatabase((db) => new Promise<void>((resolve, reject) => {
     const transaction = db.transaction(store, 'readwrite', { durability: 'strict' });
     change(transaction.objectStore(store));
+    setTimeout(reject, timeoutMs, 'timeout');
     transaction.oncomplete = () => resolve();
     transaction.onabort = () => reject(transaction.error);
   }));

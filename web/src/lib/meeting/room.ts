@@ -62,7 +62,7 @@ const seatsInVain = 3; // without sound and picture, one after the other: anothe
 // Codes that trying again does not change.
 const final: ReadonlySet<string> = new Set([
   'bad_request', 'unsupported_version', 'unauthorized', 'forbidden', 'room_closed', 'not_found', 'unsupported_codec', 'room_locked', 'turned_away', 'meeting_ended', 'misdirected',
-  'e2ee_unsupported', 'e2ee_downgrade',
+  'e2ee_unsupported', 'e2ee_downgrade', 'no_webrtc',
 ]);
 
 const maxBriefRetries = 6;
@@ -193,6 +193,7 @@ export class Room {
   }
 
   private async openSession(pass: string, openTimeoutMs?: number): Promise<void> {
+    if (!globalThis.RTCPeerConnection) throw new Failure('no_webrtc');
     const stay = this.stay;
     const { room, name } = this.store.get();
     const token = await this.entry.token(room, name);

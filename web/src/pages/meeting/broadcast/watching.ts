@@ -92,6 +92,7 @@ export class Watching {
 
   /** Opens a session in place of the one there is. */
   async start(phase: 'connecting' | 'renewing' = 'connecting'): Promise<void> {
+    if (!globalThis.RTCPeerConnection) return this.set({ phase: 'failed', problem: 'no_webrtc' });
     if (!location.hash) await loadHostTokens();
     this.leave();
     const access = this.followLink(location.hash.slice(1))?.access;

@@ -129,8 +129,9 @@ export function RoomEncryptionStatus({ status: { verdict, details, setInView } }
       setInView(false);
     };
   }, []);
-  const isBroken = useFrameTest(verdict === 'encrypted');
-  const { tone, glyph, title } = isBroken ? { tone: 'poor', glyph: 'warning', title: 'consent.pre.frames' } as const : looks[verdict];
+  const hasWebRtc = !!globalThis.RTCPeerConnection;
+  const isBroken = useFrameTest(hasWebRtc && verdict === 'encrypted') || !hasWebRtc;
+  const { tone, glyph, title } = isBroken ? { tone: 'poor', glyph: 'warning', title: hasWebRtc ? 'consent.pre.frames' : 'error.no_webrtc' } as const : looks[verdict];
   return (
     <div ref={element} class={`verdict room-encryption ${tone}`} role="status" data-encryption={verdict}>
       <Icon name={glyph} />

@@ -45,7 +45,7 @@ export default {
   yesterday: 'Yesterday',
   newMessages: 'New',
   jumpToLatest: 'Jump to latest',
-  unreadThreads: 'New replies in threads: {count}',
+  unreadThreads: 'Threads with new replies: {count}',
   joined: '{sender} added {names}',
   rejoined: '{names} joined',
   suspendedMember: 'Inactive. Rejoins if reactivated.',

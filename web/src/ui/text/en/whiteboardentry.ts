@@ -2,7 +2,7 @@ export default {
   'board.inUse': 'The whiteboard is in use.',
   'board.open': 'Open',
   'board.present': 'Present',
-  'board.presentHelp': 'Show the whiteboard to everyone.',
+  'board.presentHelp': 'Show the whiteboard to everyone. Recordings do not include it.',
   'board.presenting': 'You are presenting. Everyone follows your view.',
   'board.stopPresenting': 'Stop presenting',
   'board.presentedBy': '{name} is presenting the whiteboard.',

@@ -4,7 +4,7 @@ export default {
   'board.inUse': 'ホワイトボードに書き込みがあります。',
   'board.open': '開く',
   'board.present': '発表する',
-  'board.presentHelp': 'ホワイトボードを全員の画面に表示できます。',
+  'board.presentHelp': 'ホワイトボードを全員の画面に表示できます。録画には含まれません。',
   'board.presenting': '発表中です。全員に同じ範囲が表示されます。',
   'board.stopPresenting': '発表を終了',
   'board.presentedBy': '{name} さんがホワイトボードで発表しています。',

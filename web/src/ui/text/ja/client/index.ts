@@ -537,6 +537,8 @@ export default {
   'hint.browser_storage': 'ページを再読み込みしてください。',
   'error.internal': 'サーバーでエラーが発生しました。',
   'hint.internal': 'もう一度お試しください。解決しない場合は、サーバーの管理者にお問い合わせください。',
+  'error.no_webrtc': 'このブラウザーでは WebRTC を利用できません。',
+  'hint.no_webrtc': 'ブラウザーを更新するか、別のブラウザーをお使いください。',
   'error.unsupported_codec': 'お使いのブラウザーは、このサーバーの映像コーデックに対応していません。',
   'hint.unsupported_codec': 'ブラウザーを更新するか、別のブラウザーをお使いください。',
   'error.lobby': 'この会議では待機室が有効です。',
