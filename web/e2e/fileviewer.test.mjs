@@ -2,9 +2,12 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
-import { chromium, Server } from './lab.mjs'
-import { needsTool } from './require.mjs'
+import { floorScript } from './floor.mjs'
+import { chromium, firefox, Server, until } from './lab.mjs'
+import { Device, password as accountPassword } from './messaging.mjs'
+import { needsTool, toolPath } from './require.mjs'
 import { inspectScreen, openDevice, phone } from './spaces.mjs'
 
 const server = new Server()
@@ -138,4 +141,33 @@ test('no file runs a script, whatever its name and type', options, async () => {
   await bob.see('.pdf-text', '日本語')
   assert.ok(await countDarkPixels(bob) > 50)
   assert.deepEqual([...incidents, ...bob.errors], [])
+})
+
+test('the oldest browsers draw a PDF document', options, async (t) => {
+  await shareFiles(createFile('old.pdf', 'application/pdf', writePdf()))
+  await t.test('without the newer features, in the page and in the worker', async () => {
+    const { page } = bob
+    await page.addInitScript(floorScript)
+    await page.context().route('**/assets/pdfworker-*', (route) => {
+      const script = readFileSync(new URL(`../dist${new URL(route.request().url()).pathname}`, import.meta.url), 'utf8')
+      return route.fulfill({ contentType: 'text/javascript', body: floorScript + script })
+    })
+    await page.reload()
+    await openFile(bob, 'old.pdf')
+    await bob.see('.pdf-text', '日本語')
+    assert.ok(await countDarkPixels(bob) > 50)
+    for (const scope of [page, page.workers().find((worker) => worker.url().includes('/pdfworker'))]) assert.equal(await scope.evaluate('typeof AbortSignal.any'), 'undefined')
+    assert.deepEqual(bob.errors, [])
+  })
+  await t.test('in Firefox ESR 128', { skip: needsTool('firefox128') }, async () => {
+    const old = await firefox({ executable: toolPath('firefox128') })
+    t.after(() => old.close())
+    const device = await Device.open(old, server, bob.name, '/', { prepare: undefined })
+    await device.account('signIn', device.email, accountPassword)
+    await device.page.goto(bob.page.url())
+    await until('the document is drawn', () => device.page.evaluate(() => {
+      if (!document.querySelector('.file-viewer')) [...document.querySelectorAll('[data-action=view]')].at(-1)?.click()
+      return document.querySelector('canvas + .pdf-text')?.textContent === '日本語'
+    }))
+  })
 })

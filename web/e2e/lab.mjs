@@ -418,7 +418,7 @@ export async function firefox({ profile, prefs = {}, executable = process.env.SO
     async person(name, url, { viewport = { width: 1280, height: 800 }, ...fake }) {
       const page = await browser.newPage()
       page.setDefaultNavigationTimeout(patience)
-      if (viewport) await page.setViewport(viewport)
+      await page.mainFrame().browsingContext.setViewport({ viewport }) // page.setViewport also sends commands that old versions lack
       await page.evaluateOnNewDocument(madeUp, { width: 960, height: 540, ...fake })
       await page.goto(url)
       if (url.includes('/watch/')) await until('the viewer loads', () => page.evaluate(() => 'sotto' in window))

@@ -1,8 +1,9 @@
 // PDF.js, without its scripting, forms and links. It parses in a worker, and draws on a canvas.
 
+import './pdfpolyfills';
 import type * as PdfJs from 'pdfjs-dist';
 import libraryUrl from 'pdfjs-dist/legacy/build/pdf.min.mjs?url';
-import workerUrl from 'pdfjs-dist/legacy/build/pdf.worker.min.mjs?url';
+import workerUrl from './pdfworker?worker&url';
 
 /** Safari on iOS refuses a larger canvas. */
 const maxCanvasPixels = 16e6;
