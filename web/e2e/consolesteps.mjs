@@ -1,11 +1,13 @@
 // Keyboard steps that the tests of the console's pages for accounts, keys and messaging share.
 import assert from 'node:assert/strict'
 import { until } from './lab.mjs'
+import { endConversion } from './systemevents.mjs'
 
-/** Types into a picker, and selects the option with a label by the arrow keys. */
+/** Types into a picker, and selects the option with a label by the arrow keys. The keys of an input method must do nothing. */
 export async function pick(ui, name, text, label) {
   await ui.page.locator(`[role=combobox][name="${name}"]`).fill(text)
   await ui.see('[role=option]', label)
+  for (const key of ['Enter', 'Escape']) assert.ok(await endConversion(ui, `[role=combobox][name="${name}"]`, key), key)
   while (!await ui.page.locator('[role=option][aria-selected=true]', { hasText: label }).count()) await ui.page.keyboard.press('ArrowDown')
   await ui.page.keyboard.press('Enter')
   await ui.see('.chips li', label)

@@ -16,6 +16,7 @@ import { Device } from './messaging.mjs'
 import { phoneTone, startPhone } from './phone.mjs'
 import { needsTool } from './require.mjs'
 import { descendants } from './secrets.mjs'
+import { actAsSystem, interceptCapture } from './systemevents.mjs'
 
 const server = new Server('[sip]\nenabled = true\n')
 const options = { timeout: 180_000, skip: needsTool('baresip') }
@@ -332,4 +333,45 @@ test('the dial pad reaches the emergency trunk although the policy allows no cou
   await dial(alice, '988')
   const { id } = await until('the trunk has refused the call', async () => JSON.parse(await ctl('cdrs', '--json')).cdrs.find(({ to, trunk }) => to === '988' && trunk))
   assert.match(await ctl('trace', id), /From: "Anonymous".*Privacy: id/s)
+})
+
+/** Interrupts the capture and the playback of Alice's call with the desk phone, once for each way to recover. */
+async function interruptCall() {
+  const { page } = alice
+  const resume = page.locator('.telephone-call [data-action=resume-capture]')
+  await desk.hearsBrowser()
+  for (const recover of [() => actAsSystem(page, 'unmute', 'show'), () => resume.click(), () => actAsSystem(page, 'show')]) {
+    await actAsSystem(page, 'hide', 'mute')
+    await page.$$eval('audio', (sinks) => sinks.forEach((sink) => sink.pause()))
+    await alice.see('.telephone-call', 'Your device has paused the microphone')
+    await desk.hearsBrowser(false)
+    await checkScreen(alice, 'dialpad-interrupted')
+    await recover()
+    await resume.waitFor({ state: 'detached' })
+    await Promise.all([hears(alice, deskTone), desk.hearsBrowser()])
+  }
+  await alice.click('hang-up')
+  await desk.awaitEvent('CALL_CLOSED')
+}
+
+test('a call recovers from interruptions, also an emergency call without a room', options, async () => {
+  await alice.page.addInitScript(interceptCapture)
+  await alice.page.reload()
+  await answerDesk()
+  await interruptCall()
+
+  // The desk phone becomes the emergency trunk.
+  const [, address] = /^bob +\S+ +(\S+)/m.exec(await ctl('registrations'))
+  desk.send('uanew', '<sip:911@198.18.0.1>;regint=0;answermode=auto')
+  await ctl('trunks', 'set', 'mock', `address=${address}`, 'keepaliveSeconds=-1')
+  await ctl('calling', 'set', 'emergencyTrunks=mock', 'emergencyCallback=+12025550100')
+  await alice.page.reload()
+  await alice.see('.dial-pad', '201')
+  await alice.page.evaluate(() => { // no room can be created
+    const request = fetch
+    window.fetch = (url, init) => (init?.method === 'POST' ? Promise.reject(new TypeError('unreachable')) : request(url, init))
+  })
+  await dial(alice, '911')
+  await inPhase(alice, 'connected', 'the server could listen')
+  await interruptCall()
 })

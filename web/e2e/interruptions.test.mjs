@@ -6,6 +6,7 @@ import { after, before, test } from 'node:test'
 import { chromium, link, pictures, sameSecurityCode, Server, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 import { startLink } from './offline.mjs'
+import { actAsSystem, endConversion, interceptCapture } from './systemevents.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -24,13 +25,11 @@ after(async () => {
   await server.stop()
 })
 
-/** In the page: no push in a tab, and no speaker or audio context without a gesture. Window events control the capture. */
+/** In the page: no push in a tab, and no speaker or audio context without a gesture. */
 function imitateSafari() {
   Reflect.deleteProperty(Navigator.prototype, 'userAgentData')
   Reflect.deleteProperty(window, 'PushManager')
   Object.defineProperties(navigator, { userAgent: { value: 'iPhone Safari/604.1' }, standalone: { value: false } })
-  const match = matchMedia
-  window.matchMedia = (query) => match(query === '(pointer: coarse)' && window.sotto?.state.screen === 'meeting' ? 'all' : query)
   const requireGesture = () => {
     if (!['click', 'touchend', 'keydown', 'change'].includes(window.event?.type ?? '')) throw new DOMException('', 'NotAllowedError')
   }
@@ -50,27 +49,11 @@ function imitateSafari() {
     if (started.has(this.context)) document.body.dataset['sounded'] = ''
     start.call(this, when)
   }
-  const { getUserMedia } = navigator.mediaDevices
-  navigator.mediaDevices.getUserMedia = async (constraints) => {
-    const stream = await getUserMedia(constraints)
-    for (const track of stream.getTracks()) {
-      for (const type of ['mute', 'unmute']) {
-        addEventListener(type, () => Object.defineProperty(track, 'muted', { value: type === 'mute', configurable: true }).dispatchEvent(new Event(type)))
-      }
-    }
-    return stream
-  }
   localStorage.setItem('sotto.speaker', 'out')
 }
 
 /** @param {Page} page */
-const prepare = (page) => page.addInitScript(imitateSafari)
-
-/** @param {Page} page @param {('mute' | 'unmute' | 'hide' | 'show')[]} steps */
-const actAsSystem = (page, ...steps) => page.evaluate((all) => all.forEach((step) => {
-  if (step.endsWith('mute')) dispatchEvent(new Event(step))
-  else Object.defineProperty(document, 'hidden', { value: step === 'hide', configurable: true }).dispatchEvent(new Event('visibilitychange'))
-}), steps)
+const prepare = (page) => Promise.all([imitateSafari, interceptCapture].map((script) => page.addInitScript(script)))
 
 test('a meeting keeps its speaker, and recovers capture and playback', { timeout }, async (t) => {
   const ann = await browser.person('Ann', `${server.url}/?lang=ja&name=Ann`, { tone: 523, hue: 200, ...small, viewport: { width: 390, height: 780 }, prepare })
@@ -97,6 +80,42 @@ test('a meeting keeps its speaker, and recovers capture and playback', { timeout
     await resume.waitFor({ state: 'detached' })
     await bob.seesAndHears([ann])
   }
+})
+
+test('a meeting tests its socket when the page becomes visible, and replaces a dead one', { timeout }, async (t) => {
+  const ann = await browser.person('Ann', `${server.url}/?lang=en&name=Ann&camera=off&microphone=off`, { prepare: undefined })
+  t.after(() => ann.close())
+  /** @type {Page} */
+  const page = ann.page
+  await page.click('[data-action=new]')
+  await page.click('[data-action=join]')
+  await sameSecurityCode([ann])
+  const { me } = await page.evaluate(() => window.sotto.state)
+  const replaced = page.waitForEvent('websocket', (socket) => new URL(socket.url()).pathname === '/ws')
+  // Only a socket that is used during the event dies, so the heartbeat cannot pass this test.
+  await until('the page sends a ping', () => page.evaluate(() => {
+    const { send } = WebSocket.prototype
+    let sent = ''
+    WebSocket.prototype.send = function (data) {
+      sent += String(data)
+      Object.assign(this, { send() {}, onmessage: null })
+    }
+    document.dispatchEvent(new Event('visibilitychange'))
+    WebSocket.prototype.send = send
+    return sent.includes('"ping"')
+  }))
+  await replaced
+  await page.evaluate(() => window.sotto.chat('Back'))
+  assert.equal(await page.evaluate(() => window.sotto.state.me), me)
+})
+
+test('the key that ends a conversion does not submit the sign-in form', { timeout }, async (t) => {
+  const device = await Device.open(browser, server, 'Mio Tanaka', '/sign-in')
+  t.after(() => device.page.close())
+  await device.page.fill('#email', device.email)
+  assert.ok(await endConversion(device, '#email', 'Enter'))
+  await device.page.dispatchEvent('#email', 'keydown', { key: 'Enter', keyCode: 13 })
+  await device.see('.field:has(#password)', 'required')
 })
 
 test('messaging on a phone', { timeout }, async (t) => {

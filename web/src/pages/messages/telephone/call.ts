@@ -21,6 +21,8 @@ export interface CallState {
   readonly transferring: boolean;
   /** The user must confirm an emergency before the call does without its room. */
   readonly offersFallback?: boolean;
+  /** The system has muted the microphone of a call without a room. */
+  readonly streamInterrupted?: boolean;
   /** Why the call has ended or, until then, why a transfer has failed. */
   readonly outcome: Outcome;
 }
@@ -141,7 +143,8 @@ export class TelephoneCall {
   openStream(): void {
     if (this.isOver || !this.hasRoom) return;
     this.cancelFallback();
-    this.transport = new EmergencyStream(this.hooks, this.options.emergencyPass ?? '', this.options.party.number ?? '');
+    const hooks = { ...this.hooks, interrupted: (streamInterrupted: boolean) => this.update({ streamInterrupted }) };
+    this.transport = new EmergencyStream(hooks, this.options.emergencyPass ?? '', this.options.party.number ?? '');
     this.connection.close();
     this.update({ offersFallback: false });
     this.applyAudio();

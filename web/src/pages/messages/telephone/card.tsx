@@ -29,12 +29,13 @@ function useInitialFocus<T extends HTMLElement>() {
 }
 
 export function CallCard({ line, call }: Props): VNode {
-  const { phase, party, connectedAt, held, transferring, offersFallback, outcome } = useStore(call.state);
+  const { phase, party, connectedAt, muted, held, transferring, offersFallback, streamInterrupted, outcome } = useStore(call.state);
   const session = useStore(call.connection.store);
   const [isCollapsed, setCollapsed] = useState(false);
   const element = useInitialFocus<HTMLElement>();
   const isOver = phase === 'ended';
   const isInterrupted = phase === 'connected' && call.hasRoom && (session.media !== 'connected' || session.people.some((p) => !p.connected));
+  const isCapturePaused = !muted && !held && (call.hasRoom ? session.own.microphone.interrupted : streamInterrupted);
   const status = isOver ? describeOutcome(outcome) : d(transferring ? 'transferring' : held && connectedAt ? 'held' : isInterrupted ? 'phase.connecting' : `phase.${phase}`);
   return (
     <section class="telephone-call" data-phase={phase} data-held={held || undefined} aria-label={nameParty(party)} tabIndex={-1} ref={element}>
@@ -52,7 +53,7 @@ export function CallCard({ line, call }: Props): VNode {
       {!isOver && !call.hasRoom && <p class="help warn" role="alert">{outageText('emergencyFallback')}</p>}
       {!isOver && !isCollapsed && <CallControls line={line} call={call} />}
       {!isOver && session.own.microphone.problem && <p class="help warn" role="alert">{d('cause.microphone')}</p>}
-      {!isOver && session.own.microphone.on && session.own.microphone.interrupted && <p class="help warn" role="alert">{t('device.interrupted.microphone')}</p>}
+      {!isOver && isCapturePaused && <ResumeOffer call={call} />}
       {!isOver && session.soundBlocked && <p class="help warn" role="alert">{d('soundBlocked')}</p>}
       {!isOver && call.hasRoom && !offersFallback && <ConsentDialog app={{ room: call.connection.room, leave: () => call.end() }} state={session} />}
     </section>
@@ -64,6 +65,15 @@ function FallbackOffer({ call }: Pick<Props, 'call'>): VNode {
     <>
       <p class="help warn" role="alert">{outageText('offerFallback')}</p>
       <Button variant="primary" action="confirm-emergency" onClick={() => call.openStream()}>{outageText('confirmEmergency')}</Button>
+    </>
+  );
+}
+
+function ResumeOffer({ call }: Pick<Props, 'call'>): VNode {
+  return (
+    <>
+      <p class="help warn" role="alert">{t('device.interrupted.microphone')}</p>
+      <Button variant="primary" action="resume-capture" onClick={() => call.setMuted(false)}>{t('device.resume')}</Button>
     </>
   );
 }

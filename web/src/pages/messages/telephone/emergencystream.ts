@@ -3,6 +3,7 @@
 import { fromBase64, toBase64 } from '../../../lib/account/bytes';
 import { AudioSinks } from '../../../lib/meeting/audio';
 import { LocalMedia } from '../../../lib/meeting/media';
+import { listenForReturn } from '../../../lib/pageevents';
 import { confirmUnload } from '../../../lib/unload';
 import type { ConnectionHooks } from './connection';
 import { parseStatus } from './control';
@@ -24,8 +25,13 @@ async function deriveKey(privateKey: CryptoKey, point: BufferSource): Promise<Cr
   return subtle.deriveKey(derivation, await subtle.importKey('raw', secret, 'HKDF', false, ['deriveKey']), { name: 'AES-GCM', length: 256 }, false, ['encrypt', 'decrypt']);
 }
 
+interface StreamHooks extends ConnectionHooks {
+  /** The system has muted the microphone, or the microphone works again. */
+  interrupted(isInterrupted: boolean): void;
+}
+
 export class EmergencyStream {
-  private readonly hooks: ConnectionHooks;
+  private readonly hooks: StreamHooks;
   private readonly context = new AudioContext();
   private readonly filter = new BiquadFilterNode(this.context, { type: 'lowpass', frequency: 3400 });
   private readonly media = new LocalMedia(() => this.watchStep(this.openMicrophone()));
@@ -41,13 +47,15 @@ export class EmergencyStream {
   private queue: Promise<void> = Promise.resolve();
   private sends = true;
 
-  constructor(hooks: ConnectionHooks, pass: string, number: string) {
+  constructor(hooks: StreamHooks, pass: string, number: string) {
     this.hooks = hooks;
     const { signal } = this.closing;
     addEventListener('beforeunload', confirmUnload, { signal });
     addEventListener('pagehide', () => hooks.ended({ reason: '' }), { signal });
     addEventListener('click', () => this.resumeAudio(), { signal });
     this.context.addEventListener('statechange', () => this.resumeAudio(), { signal });
+    listenForReturn(() => this.resumeAudio(), signal);
+    this.media.onInterruption = () => this.reportInterruption();
     this.media.onStall = () => this.reopenMicrophone();
     this.expectMessage(setupTimeoutMs);
     this.watchStep(this.openAudio().then(() => this.openSocket(pass, number)));
@@ -55,6 +63,7 @@ export class EmergencyStream {
 
   setAudio(sends: boolean, plays: boolean): void {
     this.sends = sends;
+    if (sends && this.media.isInterrupted('microphone')) this.reopenMicrophone();
     this.sinks.mute(!plays);
   }
 
@@ -79,6 +88,11 @@ export class EmergencyStream {
     this.microphone?.disconnect();
     this.microphone = this.context.createMediaStreamSource(new MediaStream([track]));
     this.microphone.connect(this.filter);
+    this.reportInterruption();
+  }
+
+  private reportInterruption(): void {
+    this.hooks.interrupted(this.media.isInterrupted('microphone'));
   }
 
   /** The system may still hold the microphone, which must not end the call. */
