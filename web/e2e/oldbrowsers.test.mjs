@@ -1,13 +1,15 @@
 // Encrypted meetings in the oldest supported browsers: old Firefox, and a Chromium from which newer features are hidden.
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { agree } from './consent.mjs'
+import { floorScript } from './floor.mjs'
 import { chromium, firefox, link, sameSecurityCode, Server, until } from './lab.mjs'
+import { press } from './meetingui.mjs'
 import { Device } from './messaging.mjs'
 import { needsTool, toolPath } from './require.mjs'
 import { tapWith } from './secrets.mjs'
 import { copyViewerLink, watches } from './viewers.mjs'
+import { expectSameDrawing, openMeetingBoard, useTool } from './whiteboard.mjs'
 
 const server = new Server()
 const timeout = 300_000
@@ -89,7 +91,7 @@ for (const version of [128, 140]) {
     const { ann } = await openMeeting(t)
     t.after(() => old.close())
     const preview = `${server.url}/m/${await ann.do(() => window.sotto.state.room)}?name=Bob&lang=en`
-    const bob = await old.person('Bob', preview, { tone: 784, hue: 30, ...small, viewport: null, frameTest: true })
+    const bob = await old.person('Bob', preview, { tone: 784, hue: 30, ...small, frameTest: true })
     assert.equal(await awaitFrameTest(bob), 'passed')
     await bob.do(() => window.sotto.join())
     await sameSecurityCode([ann, bob])
@@ -106,7 +108,7 @@ for (const version of [128, 140]) {
     const old = await firefox({ executable: toolPath(`firefox${version}`), prefs: { 'media.navigator.audio.fake_frequency': 784 } })
     const { ann, join } = await openMeeting(t, '&codec=vp9')
     t.after(() => old.close())
-    const bob = await join(old, 'Bob', '', { viewport: null }) // Puppeteer cannot resize this version
+    const bob = await join(old, 'Bob', '')
     assert.ok((await bob.do(() => navigator.userAgent)).includes(`Firefox/${version}.`))
     await sameSecurityCode([ann, bob])
     // Only the commit that removes a member has a path.
@@ -123,7 +125,7 @@ for (const version of [128, 140]) {
     await bob.close()
 
     // A viewer makes the offer, so its payload types are not those of the node.
-    const viewer = await old.person('Viewer', await copyViewerLink(ann), { viewport: null })
+    const viewer = await old.person('Viewer', await copyViewerLink(ann), {})
     await viewer.do(listenByRecording)
     await watches(viewer, [ann])
   })
@@ -168,29 +170,26 @@ test('the preview warns if real frames do not pass the encryption', { timeout },
   }
 })
 
-/**
- * In the page: removes the globals and members among `features`, and Curve25519.
- * @param {string[]} features
- */
-function removeFeatures(features) {
-  for (const [owner, member, detail] of features.map((feature) => feature.replace(/_static$/, '').split('.'))) {
-    if (!member) delete window[owner]
-    else if (!detail) for (const holder of [owner === 'Window' ? window : window[owner], window[owner]?.prototype]) delete holder?.[member]
-  }
-  for (const method of ['generateKey', 'importKey']) {
-    const native = crypto.subtle[method].bind(crypto.subtle)
-    crypto.subtle[method] = (...args) => (args.some((arg) => /^(Ed|X)25519$/.test(arg.name ?? arg)) ? Promise.reject(new DOMException('', 'NotSupportedError')) : native(...args))
-  }
-}
-
 test('a browser with none of the features that have a fallback exchanges messages and meets with encryption', { timeout }, async (t) => {
   const errors = []
-  const features = JSON.parse(readFileSync(new URL('../floor/fallbacks.json', import.meta.url), 'utf8')).flatMap((fallback) => fallback.features)
-  const prepare = (page) => page.on('pageerror', (error) => errors.push(error.message)).addInitScript(removeFeatures, features)
+  const prepare = (page) => page.on('pageerror', (error) => errors.push(error.message)).addInitScript(floorScript)
   const { ann, join } = await openMeeting(t)
   const bob = await join(cr, 'Bob', '', { prepare })
   await sameSecurityCode([ann, bob])
   await checkMedia(ann, bob)
+  await bob.page.waitForSelector('.tile.live[aria-label=Ann]')
+  for (const [person, count] of [[ann, 1], [bob, 0]]) {
+    await press(person, 'camera', 'more')
+    await person.page.waitForSelector('.menu:visible')
+    for (const action of ['aside', 'screen']) assert.equal(await person.page.locator(`[data-action=${action}]`).count(), count, action)
+    await press(person, 'settings')
+    await person.page.waitForSelector('#settings-microphone')
+    assert.equal(await person.page.locator('#settings-speaker').count(), count)
+    await person.page.keyboard.press('Escape')
+    await openMeetingBoard(person)
+  }
+  await useTool(bob, 'pen', [-40, -40], [0, 20], [40, -40])
+  await expectSameDrawing([ann, bob], 'pen')
   await Promise.all([ann.close(), bob.close()])
 
   const alice = await Device.open(cr, server, 'Alice Moreau', '/', { prepare })
@@ -200,5 +199,13 @@ test('a browser with none of the features that have a fallback exchanges message
   await alice.attach({ name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('Monday') })
   await alice.sendFiles(1, 'The plan')
   assert.equal(String((await alice.download('plan.txt')).content), 'Monday')
+
+  // Without a badge on the icon, the title still counts.
+  const carol = await Device.open(cr, server, 'Carol Ito')
+  await carol.signUp(await alice.invite(carol.email))
+  await carol.page.click('a[href="/messages"]')
+  await carol.createGroup('Plans', ['Alice'])
+  await carol.send('Tuesday')
+  await until('the title has the count', async () => (await alice.page.title()).startsWith('(1)'))
   assert.deepEqual(errors, [])
 })

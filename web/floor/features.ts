@@ -27,3 +27,10 @@ export const missingApis: readonly string[] = [...listMissing(data.api, ''), ...
 
 /** Paths such as `css.properties.field-sizing`. */
 export const missingStyles: ReadonlySet<string> = new Set(listMissing(data.css, 'css.'));
+
+/** Paths such as `html.global_attributes.popover` and `html.elements.dialog.closedby`. */
+export const missingMarkup: ReadonlySet<string> = new Set(listMissing(data.html, 'html.'));
+
+/** The names that some interface has in every supported browser. */
+export const supportedMembers: ReadonlySet<string> = new Set(Object.values<Identifier>({ ...data.api, ...data.javascript['builtins'] })
+  .flatMap((owner) => Object.keys(owner).filter((name) => !isMissing(owner[name]!))));

@@ -1,10 +1,13 @@
 // Finds the uses of features that a browser at the floor lacks.
 
 import type { Node } from 'typescript/unstable/ast';
-import { isCallExpression, isIdentifier, isNewExpression, isPropertyAccessExpression, isStringLiteral, isTypeNode } from 'typescript/unstable/ast/is';
+import {
+  isBindingElement, isCallExpression, isIdentifier, isJsxAttribute, isJsxOpeningElement, isJsxSelfClosingElement, isNewExpression,
+  isObjectBindingPattern, isPropertyAccessExpression, isStringLiteral, isTypeNode,
+} from 'typescript/unstable/ast/is';
 import { API } from 'typescript/unstable/sync';
 import type { Checker, Type } from 'typescript/unstable/sync';
-import { missingApis, missingStyles } from './features.ts';
+import { missingApis, missingMarkup, missingStyles } from './features.ts';
 
 /** `owner` is '' for a global. `detail` is an option, an algorithm or a property of the result. */
 interface Feature { readonly path: string; readonly owner: string; readonly detail: RegExp | null }
@@ -30,11 +33,18 @@ function listTypeNames(checker: Checker, type: Type | undefined): string[] {
 
 const isLibrary = (path: string): boolean => /\/lib\.[\w.]+\.d\.ts$/.test(path);
 
+/** Returns the expression or the destructuring pattern whose member an identifier names. */
+function findObject(node: Node): Node | undefined {
+  const { parent } = node;
+  if (isPropertyAccessExpression(parent) && parent.name === node) return parent.expression;
+  return isBindingElement(parent) && isObjectBindingPattern(parent.parent) && (parent.propertyName ?? parent.name) === node ? parent.parent : undefined;
+}
+
 /** Returns the interfaces that an identifier may be a member of. */
 function listOwners(checker: Checker, node: Node): string[] {
-  const { parent } = node;
-  if (isPropertyAccessExpression(parent) && parent.name === node) {
-    const names = [parent.expression.getText(), ...listTypeNames(checker, checker.getTypeAtLocation(parent.expression))];
+  const object = findObject(node);
+  if (object) {
+    const names = [object.getText(), ...listTypeNames(checker, checker.getTypeAtLocation(object))];
     return names.includes('Window') || names.includes('globalThis') ? ['', 'Window'] : names;
   }
   return checker.getSymbolAtLocation(node)?.declarations.some(({ path }) => isLibrary(path)) ? ['', 'Window'] : [];
@@ -51,6 +61,23 @@ function findFeatures(checker: Checker, node: Node): Feature[] {
   return candidates.filter(({ owner }) => owners.includes(owner));
 }
 
+/** Returns the missing element, attributes, keywords and events of a JSX tag. A component may pass its attributes on. */
+function findMarkup(node: Node): string[] {
+  if (!isJsxOpeningElement(node) && !isJsxSelfClosingElement(node)) return [];
+  const tag = node.tagName.getText();
+  const names = node.attributes.properties.filter(isJsxAttribute).flatMap(({ name, initializer }) => {
+    const key = name.getText().toLowerCase();
+    return initializer && isStringLiteral(initializer) ? [key, `${key}.${initializer.text}`, `${key}_${initializer.text}`] : [key];
+  });
+  const paths = [`elements.${tag}`, ...names.flatMap((name) => [`elements.${tag}.${name}`, `global_attributes.${name}`])];
+  const owners = new RegExp(`^(HTML(${tag.replace(/^(audio|video)$/, '$1|Media')})?)?Element$`, 'i');
+  const members = names.flatMap((name) => features.get(name.replace(/(?<!pointer)capture$/, '')) ?? []);
+  return [
+    ...paths.map((path) => `html.${path}`).filter((path) => missingMarkup.has(path)),
+    ...members.filter(({ path, owner }) => path.endsWith('_event') && owners.test(owner)).map(({ path }) => path),
+  ];
+}
+
 /** Returns the missing features that a TypeScript project uses, each with the file. */
 export function scanProject(configFile: string): [feature: string, file: string][] {
   const api = new API();
@@ -60,6 +87,7 @@ export function scanProject(configFile: string): [feature: string, file: string]
     for (const file of rootFiles.filter((name) => !name.endsWith('.d.ts'))) {
       const visit = (node: Node): void => {
         for (const { path } of findFeatures(checker, node)) uses.push([path, file]);
+        for (const path of findMarkup(node)) uses.push([path, file]);
         if (!isTypeNode(node)) node.forEachChild(visit);
       };
       program.getSourceFile(file)?.forEachChild(visit);
