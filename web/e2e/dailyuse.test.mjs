@@ -6,6 +6,7 @@ import { Server, until } from './lab.mjs'
 import { checkScreen, press } from './meetingui.mjs'
 import { launchBrowser, phone } from './policylab.mjs'
 import { openDevice } from './spaces.mjs'
+import { endConversion } from './systemevents.mjs'
 import { addText, expectSameDrawing, openMeetingBoard, switchWhiteboards } from './whiteboard.mjs'
 
 /** @typedef {Awaited<ReturnType<typeof openDevice>> & { page: import('playwright-core').Page }} Device */
@@ -25,12 +26,6 @@ let mio
 
 /** @type {(device: Device, selector: string) => Promise<void>} */
 const expectNone = ({ page }, selector) => page.locator(selector).first().waitFor({ state: 'detached' })
-
-/**
- * Simulates the key with which Safari ends a conversion: it has the code 229, and `isComposing` is false.
- * @type {(device: Device, selector: string, key: string) => Promise<void>}
- */
-const endConversion = ({ page }, selector, key) => page.dispatchEvent(selector, 'keydown', { key, keyCode: 229 })
 
 before(async () => {
   ;[browser] = await Promise.all([launchBrowser(), server.start().then(() => switchWhiteboards(server, 'on'))])

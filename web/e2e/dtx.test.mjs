@@ -1,15 +1,15 @@
 // @ts-check
 // An encrypted meeting of Chromium and Firefox with Opus DTX, on a node that polls at its longest interval.
 import assert from 'node:assert/strict'
-import { execFileSync, spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { approveConnector, officerFlags, runKms } from './approval.mjs'
 import { chromium, firefox, link, sameSecurityCode, Server, until } from './lab.mjs'
 import { joinMeeting, openPreview } from './meetingui.mjs'
+import { startPulseAudio } from './pulseaudio.mjs'
 import { needsTool } from './require.mjs'
 
 /**
@@ -138,17 +138,6 @@ function exportRecording(recording, directory) {
   execFileSync(server.binary, ['recording', 'export', recording, directory, '--data', server.data, '--service=legal', keyFile])
 }
 
-/** Gives the browsers an audio device. Firefox's mock device has a clock that falls behind that of the video. */
-async function startPulseAudio() {
-  const [directory, socket] = [join(server.data, 'pulse'), join(server.data, 'pulse.socket')]
-  const modules = ['--load=module-null-sink norewinds=1', `--load=module-native-protocol-unix socket=${socket} auth-anonymous=1`]
-  const child = spawn('pulseaudio', ['-n', '--exit-idle-time=-1', ...modules], { env: { ...process.env, HOME: server.data, PULSE_RUNTIME_PATH: directory }, stdio: 'ignore' })
-  const exited = once(child, 'exit')
-  await until('PulseAudio listens', () => existsSync(socket))
-  process.env.PULSE_SERVER = `unix:${socket}`
-  return { close: async () => child.kill() && exited }
-}
-
 describe('an encrypted meeting with DTX at the longest polling interval', { skip: needsTool('espeak-ng') || needsTool('pulseaudio') }, () => {
   /** @type {{ close(): Promise<unknown> }[]} */
   const programs = []
@@ -165,7 +154,7 @@ describe('an encrypted meeting with DTX at the longest polling interval', { skip
   before(async () => {
     await server.start()
     await approveConnector(server, 'recorder', join(server.data, 'recorder', 'service.key'))
-    programs.push(await startPulseAudio())
+    programs.push(await startPulseAudio()) // the clock of Firefox's mock device falls behind that of the video
     // The field trial refuses an offer whose m-sections differ in the parameters of a payload type.
     const cr = await chromium({ more: ['--force-fieldtrials=WebRTC-SdpBundlePayloadTypeCollisionCheck/Enabled/'] })
     programs.push(cr)

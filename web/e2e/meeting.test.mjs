@@ -119,7 +119,8 @@ test('three simulcast layers come from both browsers', { skip: unless('browsers'
     })
   }
   // The highest is forwarded. A browser that lacks CPU time scales all its layers down.
-  const readHighestWidth = (p) => p.do(async () => [...(await window.sotto.pc.getStats()).values()].find((s) => s.type === 'outbound-rtp' && s.rid === 'f')?.frameWidth ?? -1)
+  const readHighestWidth = (p) => p.do(async () => Math.max(...[...(await window.sotto.pc.getStats()).values()]
+    .filter((s) => s.type === 'outbound-rtp' && (s.rid ?? 'f') === 'f').map((s) => s.frameWidth ?? -1))) // old Firefox reports no rid
   for (const p of everybody()) {
     for (const o of others(p)) {
       await until(`${p.name} gets the highest layer of ${o.name}`, async () => (await p.received())[`${o.name} camera`]?.width === await readHighestWidth(o))
@@ -184,6 +185,7 @@ test('who comes late knocks, waits, is let in and reads what was written', { tim
   await until('she reads it', async () => (await dora.state()).chat.includes('Cleo: Shall we begin?'))
   await dora.do(() => window.sotto.leave())
   await dora.close()
+  await cleo.page.bringToFront() // a hidden tab gets no video
   await choose('lobby')
   await until('the door is open', () => cleo.do(() => !window.sotto.state.door.lobby))
   for (const p of everybody()) await until(`Dora is gone at ${p.name}`, async () => !(await p.names()).includes('Dora'))

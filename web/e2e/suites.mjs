@@ -14,7 +14,7 @@ export const suites = {
     'confirmation.test.mjs',
     'subjects.test.mjs', 'waitingroom.test.mjs', 'transfer.test.mjs',
   ],
-  browsers: ['dtx.test.mjs', 'oldbrowsers.test.mjs', 'whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs', 'speaker.test.mjs', 'localclient.test.mjs'],
+  browsers: ['dtx.test.mjs', 'oldbrowsers.test.mjs', 'oldfirefox.test.mjs', 'whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs', 'speaker.test.mjs', 'localclient.test.mjs'],
   client: [
     'applock.test.mjs',
     'badges.test.mjs',
@@ -98,6 +98,7 @@ export const suites = {
     'incoming-mail.test.mjs',
     'whiteboard.test.mjs',
     'whiteboard-meeting.test.mjs',
+    'whiteboard-presentation.test.mjs',
     'whiteboard-space.test.mjs',
     'captions.test.mjs',
     'transcripts.test.mjs',
@@ -134,7 +135,7 @@ export const unless = (name) => !selected(name) && `runs with SOTTO_SUITE=${name
 export const exclusive = [
   'meeting.test.mjs', 'layers.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs', 'devices.test.mjs', 'largegroup.test.mjs', 'secrecy.test.mjs',
   'cluster.test.mjs', 'edge.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs', 'handover.test.mjs', 'captions-cluster.test.mjs', 'dialpad-cluster.test.mjs',
-  'codecs.test.mjs', 'svc.test.mjs', 'effects.test.mjs', 'engines.test.mjs', 'poornetwork.test.mjs', 'speaker.test.mjs', 'oldbrowsers.test.mjs',
+  'codecs.test.mjs', 'svc.test.mjs', 'effects.test.mjs', 'engines.test.mjs', 'poornetwork.test.mjs', 'speaker.test.mjs', 'oldbrowsers.test.mjs', 'oldfirefox.test.mjs',
   'encoders.test.mjs', 'together.test.mjs', 'video.test.mjs', 'roomsystem.test.mjs', 'assistant.test.mjs', 'dtx.test.mjs', 'sites.test.mjs',
 ]
 
