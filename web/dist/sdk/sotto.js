@@ -212,35 +212,35 @@ function b(e, t) {
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function re(e) {
+function x(e) {
 	return y(b(e.length, 2), e);
 }
-function x(e, t) {
+function S(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function S(e) {
+function C(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function C(e) {
+function w(e) {
 	try {
 		let t = atob(e.replaceAll("-", "+").replaceAll("_", "/")), n = new Uint8Array(t.length);
 		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
 		return n;
 	} catch {
-		throw w();
+		throw T();
 	}
 }
-function ie(e) {
+function re(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function ae(e) {
+async function ie(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var w = () => new l("sealed", "malformed message"), T = class {
+var T = () => new l("sealed", "malformed message"), E = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -250,28 +250,28 @@ var w = () => new l("sealed", "malformed message"), T = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw w();
+		if (e > this.left) throw T();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw w();
+		if (!Number.isSafeInteger(t)) throw T();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw w();
+		if (this.left > 0) throw T();
 	}
-}, oe = [
+}, ae = [
 	"session",
 	"outbox",
 	"cache",
 	"callChats"
-], se = (e) => e === "trust" || e === "lock" || e === "outbox", ce = (e) => `encrypted ${e}`;
-async function le(e, t, n) {
-	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: S(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
+], oe = (e) => e === "trust" || e === "lock" || e === "outbox", se = (e) => `encrypted ${e}`;
+async function ce(e, t, n) {
+	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: C(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]), o = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
@@ -286,68 +286,69 @@ async function le(e, t, n) {
 		}, a, v(i))
 	};
 }
-async function ue(e, { iv: t, data: n, keys: r }, i) {
+async function le(e, { iv: t, data: n, keys: r }, i) {
 	if (!i) return;
 	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
 		name: "AES-GCM",
 		iv: t,
 		additionalData: v(e)
 	}, i, n));
-	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? C(t.$bytes) : t);
+	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? w(t.$bytes) : t);
 }
-function de(e, t) {
-	let n = async (e) => oe.includes(e) ? t?.() : void 0;
+function ue(e, t) {
+	let n = async (e) => ae.includes(e) ? t?.() : void 0;
 	async function r(t) {
 		let r = await n(t), i = await e.get(t);
-		if (se(t) && !r) return i;
-		i !== void 0 && await e.move(t, ce(t), await le(t, i, r)).catch(() => void 0);
-		let a = await e.get(ce(t));
-		return a ? ue(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
+		if (oe(t) && !r) return i;
+		i !== void 0 && await e.move(t, se(t), await ce(t, i, r)).catch(() => void 0);
+		let a = await e.get(se(t));
+		return a ? le(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
 	}
 	return {
 		get: (e) => r(e),
 		put: async (t, r) => {
 			let i = await n(t);
-			return se(t) && !i ? e.write(t, r, [ce(t)]) : e.write(ce(t), await le(t, r, i), [t]);
+			return oe(t) && !i ? e.write(t, r, [se(t)]) : e.write(se(t), await ce(t, r, i), [t]);
 		},
-		delete: (t) => e.write(t, void 0, [t, ce(t)])
+		delete: (t) => e.write(t, void 0, [t, se(t)])
 	};
 }
 // src/lib/account/vault.ts
-var fe = "account";
+var de = "account", fe = 1e4;
 async function pe(e = "sotto", t) {
 	try {
-		return _e(de(ge(await me(e)), t));
+		return _e(ue(ge(await me(e)), t));
 	} catch {
 		return ve();
 	}
 }
 function me(e) {
 	let t = indexedDB.open(e, 1);
-	return t.onupgradeneeded = () => t.result.createObjectStore(fe), he(t);
+	return t.onupgradeneeded = () => t.result.createObjectStore(de), he(t);
 }
 function he(e) {
 	return new Promise((t, n) => {
-		e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
+		setTimeout(n, fe, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
 function ge(e) {
-	let t = Promise.resolve(e), n = (n) => {
-		let r = t;
-		return r.then(n).catch(() => (t === r && (t = r.then((e) => e.close(), () => void 0).then(() => me(e.name))), t.then(n))).catch((e) => {
-			throw new l("browser_storage", String(e));
+	let t = Promise.resolve(e), n = 0, r = (r) => {
+		if (Date.now() < n) return Promise.reject(new l("browser_storage", "timeout"));
+		let i = t;
+		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => me(e.name))), t.then(r))).catch((e) => {
+			throw e === "timeout" && (n = Date.now() + 3 * fe), new l("browser_storage", String(e));
 		});
-	}, r = (e) => n((t) => new Promise((n, r) => {
-		let i = t.transaction(fe, "readwrite", { durability: "strict" });
-		e(i.objectStore(fe)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+	}, i = (e) => r((t) => new Promise((n, r) => {
+		let i = t.transaction(de, "readwrite", { durability: "strict" });
+		e(i.objectStore(de)), setTimeout(r, fe, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
 	}));
 	return {
-		get: (e) => n((t) => he(t.transaction(fe).objectStore(fe).get(e))),
-		write: (e, t, n) => r((r) => {
+		get: (e) => r((t) => he(t.transaction(de).objectStore(de).get(e))),
+		write: (e, t, n) => i((r) => {
 			t !== void 0 && r.put(t, e);
 			for (let e of n) r.delete(e);
 		}),
-		move: (e, t, n) => r((r) => {
+		move: (e, t, n) => i((r) => {
 			let [i, a] = [r.count(e), r.count(t)];
 			a.onsuccess = () => {
 				i.result > 0 && a.result === 0 && r.put(n, t), r.delete(e);
@@ -412,7 +413,7 @@ function De(e) {
 }
 // src/lib/trace.ts
 var Oe = 400, ke = [];
-function E(e, t) {
+function D(e, t) {
 	ke.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), ke.length > Oe && ke.splice(0, ke.length - Oe);
 }
 // src/lib/meeting/interruption.ts
@@ -542,7 +543,7 @@ var Ne = class extends Error {
 		if (this.opening.delete(e), this.close(e), n.aborted) return Ie(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
-		E("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+		D("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
 			this.opened.get(e) === t && (this.close(e), this.opening.has(e) || this.ended(e));
 		};
 	}
@@ -592,7 +593,7 @@ async function ze(e) {
 		return await e();
 	} catch (e) {
 		let t = e?.name ?? "";
-		throw E("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Ne("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Ne("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Ne("missing", e) : new Ne("busy", e);
+		throw D("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Ne("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Ne("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Ne("missing", e) : new Ne("busy", e);
 	}
 }
 function Be() {
@@ -630,7 +631,7 @@ async function We(e) {
 		width: { ideal: 720 },
 		height: { ideal: 1280 }
 	};
-	await e.applyConstraints(o).catch((e) => E("camera stays cropped", String(e)));
+	await e.applyConstraints(o).catch((e) => D("camera stays cropped", String(e)));
 }
 // src/lib/meeting/permissions.ts
 var Ge = {
@@ -814,7 +815,7 @@ var Je = 5e3, Ye = class {
 		this.media.close("screen"), this.media.close("screen-audio");
 		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
 		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => E("unpublish", u(e).code));
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => D("unpublish", u(e).code));
 	}
 	async tell(e, t) {
 		let n = this.session;
@@ -878,7 +879,7 @@ var Je = 5e3, Ye = class {
 		});
 	}
 	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => E(e, String(t)));
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => D(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
 }, Xe = /* @__PURE__ */ new WeakMap(), Ze = {
@@ -937,7 +938,7 @@ async function st(e, t) {
 		width: t ? { max: t.width } : {},
 		height: t ? { max: t.height } : {}
 	};
-	await e.applyConstraints(n).catch((e) => E("screen limit refused", String(e)));
+	await e.applyConstraints(n).catch((e) => D("screen limit refused", String(e)));
 }
 function ct(e, t) {
 	let n, r = "", i, a = ({ codecs: e, screen: n }) => {
@@ -1019,8 +1020,8 @@ function St({ room: e, pin: t, epochOffset: n }) {
 	return y(gt, b(_t[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
 function Ct(e) {
-	let t = new T(e), n = t.take(gt.length), r = t.integer(1), i = Object.keys(_t).find((e) => _t[e] === r);
-	if (!x(n, gt) || i === void 0) throw Error("e2ee: unknown kind of group");
+	let t = new E(e), n = t.take(gt.length), r = t.integer(1), i = Object.keys(_t).find((e) => _t[e] === r);
+	if (!S(n, gt) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1079,7 +1080,7 @@ function At({ credential: e, signatureKey: t }) {
 	};
 }
 function jt(e) {
-	let t = new T(e);
+	let t = new E(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // src/lib/e2ee/plainsession.ts
@@ -1112,7 +1113,7 @@ var Pt = class {
 		this.consent.onChange(() => {
 			if (n !== this.maySend) {
 				n = this.maySend;
-				for (let e of Mt) t(e).catch((t) => E(e, String(t)));
+				for (let e of Mt) t(e).catch((t) => D(e, String(t)));
 			}
 		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
 	}
@@ -2138,7 +2139,7 @@ var $n = class {
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, D = /* @__PURE__ */ new Uint8Array(), rr = 0n, ir = 1n, ar = 2n, or = /* @__PURE__ */ new Uint8Array([
+}, O = /* @__PURE__ */ new Uint8Array(), rr = 0n, ir = 1n, ar = 2n, or = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
@@ -2207,9 +2208,9 @@ var gr = /* @__PURE__ */ new Uint8Array([
 	49
 ]);
 function _r(e) {
-	return new Uint8Array(O(e));
+	return new Uint8Array(k(e));
 }
-function O(e) {
+function k(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
 var vr = class extends $n {
@@ -2228,7 +2229,7 @@ var vr = class extends $n {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: D
+			value: O
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -2256,7 +2257,7 @@ var vr = class extends $n {
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : O(e), r = O(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : k(e), r = k(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -2266,7 +2267,7 @@ var vr = class extends $n {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = O(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = D, s = _r(t);
+		let r = k(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = O, s = _r(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -2277,12 +2278,12 @@ var vr = class extends $n {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = O(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = k(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: O(e),
-			info: O(n)
+			salt: k(e),
+			info: k(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -2292,7 +2293,7 @@ var vr = class extends $n {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === D) throw Error("Not initialized. Call init()");
+		if (this._suiteId === O) throw Error("Not initialized. Call init()");
 	}
 }, yr = class extends vr {
 	constructor() {
@@ -2384,13 +2385,13 @@ var vr = class extends $n {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(O(e));
+		return await this._prim.deserializePublicKey(k(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(O(e));
+		return await this._prim.deserializePrivateKey(k(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -2399,17 +2400,17 @@ var vr = class extends $n {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = O(e);
+		let t = k(e);
 		if (t.byteLength > 8192) throw new zn("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
 		t = e.ekm === void 0 ? await this.generateKeyPair() : cr(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = D, a = D, o = D;
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = O, a = O, o = O;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = D;
+			let s = O;
 			if (e.senderKey !== void 0) {
 				let t = cr(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
 				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = ur(a, o), a.fill(0), o.fill(0);
@@ -2428,10 +2429,10 @@ var vr = class extends $n {
 		}
 	}
 	async decap(e) {
-		let t = O(e.enc), n = await this._prim.deserializePublicKey(t), r = cr(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = cr(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = D, s = D, c = D;
+		let t = k(e.enc), n = await this._prim.deserializePublicKey(t), r = cr(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = cr(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = O, s = O, c = O;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = D;
+			let i = O;
 			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = ur(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
 			let l = ur(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
@@ -2445,7 +2446,7 @@ var vr = class extends $n {
 		let n = this._kdf.buildLabeledIkm(br, e);
 		try {
 			let e = this._kdf.buildLabeledInfo(xr, t, this.secretSize);
-			return await this._kdf.extractAndExpand(D, n, e, this.secretSize);
+			return await this._kdf.extractAndExpand(O, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
@@ -2647,7 +2648,7 @@ var Nr = class extends $n {
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(O(e), !0);
+			return await this._importRawKey(k(e), !0);
 		} catch (e) {
 			throw new Vn(e);
 		}
@@ -2665,7 +2666,7 @@ var Nr = class extends $n {
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(O(e), !1);
+			return await this._importRawKey(k(e), !1);
 		} catch (e) {
 			throw new Vn(e);
 		}
@@ -2691,7 +2692,7 @@ var Nr = class extends $n {
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = O(e), n = await this._hkdf.labeledExtract(D, wr, new Uint8Array(t)), r = Ar(this._curve.n, this._nSk), i;
+			let t = k(e), n = await this._hkdf.labeledExtract(O, wr, new Uint8Array(t)), r = Ar(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
 				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Er, lr(e, 1), this._nSk));
@@ -2834,7 +2835,7 @@ var Fr = class extends Nr {
 	}
 	async deserializePublicKey(e) {
 		try {
-			return await this._importRawKey(O(e), !0);
+			return await this._importRawKey(k(e), !0);
 		} catch (e) {
 			throw new Vn(e);
 		}
@@ -2848,7 +2849,7 @@ var Fr = class extends Nr {
 	}
 	async deserializePrivateKey(e) {
 		try {
-			return await this._importRawKey(O(e), !1);
+			return await this._importRawKey(k(e), !1);
 		} catch (e) {
 			throw new Vn(e);
 		}
@@ -2882,7 +2883,7 @@ var Fr = class extends Nr {
 	}
 	async deriveKeyPair(e) {
 		try {
-			let t = O(e), n = await this._hkdf.labeledExtract(D.buffer, wr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Tr, D, this._nSk), i = new Ir(this._algName, new Uint8Array(r), "private", Cr);
+			let t = k(e), n = await this._hkdf.labeledExtract(O.buffer, wr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Tr, O, this._nSk), i = new Ir(this._algName, new Uint8Array(r), "private", Cr);
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
@@ -3042,18 +3043,18 @@ function ni(e) {
 	function y(e, t) {
 		let n = te(t);
 		if (v.has(n)) throw Error("invalid private or public key received");
-		let r = C(n, ne(e));
+		let r = w(n, ne(e));
 		if (r === 0n) throw Error("invalid private or public key received");
 		return _(r);
 	}
 	let b = h(d);
-	function re(e) {
-		let t = C(b, ne(e));
+	function x(e) {
+		let t = w(b, ne(e));
 		if (t === 0n) throw Error("invalid private or public key received");
 		return _(t);
 	}
-	let x = re, S = y;
-	function C(e, n) {
+	let S = x, C = y;
+	function w(e, n) {
 		Jr("u", e, rr, t), Jr("scalar", n, p, m);
 		let r = n, a = e, o = ir, s = rr, u = e, d = ir, g = r ^ r >> ir;
 		for (let e = c - 1; e >= 0; e--) {
@@ -3067,20 +3068,20 @@ function ni(e) {
 		let ee = i(s);
 		return h(o * ee);
 	}
-	let ie = {
+	let re = {
 		secretKey: u,
 		publicKey: u,
 		seed: u
-	}, ae = (e) => (e === void 0 && (e = s(u)), Vr(e, ie.seed, "seed"), e), w = { randomSecretKey: ae };
+	}, ie = (e) => (e === void 0 && (e = s(u)), Vr(e, re.seed, "seed"), e), T = { randomSecretKey: ie };
 	return Object.freeze({
-		keygen: Qr(ae, x),
-		getSharedSecret: S,
-		getPublicKey: x,
+		keygen: Qr(ie, S),
+		getSharedSecret: C,
+		getPublicKey: S,
 		scalarMult: y,
-		scalarMultBase: re,
-		utils: w,
+		scalarMultBase: x,
+		utils: T,
 		GuBytes: g.slice(),
-		lengths: ie
+		lengths: re
 	});
 }
 // node_modules/@hpke/common/esm/src/curve/x25519.js
@@ -3159,20 +3160,20 @@ var pi = async (e) => ui.getPublicKey(e), mi = Object.freeze, hi = 5789604461865
 	if (typeof e != "bigint") throw TypeError(r);
 	if (t <= e && e < n) return e;
 	throw RangeError(r);
-}, k = (e, t = hi) => (e %= t) >= 0n ? e : t + e, Mi = (1n << 255n) - 1n, A = (e) => {
+}, A = (e, t = hi) => (e %= t) >= 0n ? e : t + e, Mi = (1n << 255n) - 1n, j = (e) => {
 	if (e < 0n) throw RangeError("negative coordinate");
 	let t = (e >> 255n) * 19n + (e & Mi);
 	return t = (t >> 255n) * 19n + (t & Mi), t % hi;
-}, Ni = (e) => k(e, gi), Pi = (e, t) => {
+}, Ni = (e) => A(e, gi), Pi = (e, t) => {
 	if (e === 0n) throw Error("invert: expected non-zero number");
 	if (t <= 1n) throw Error("invert: expected modulus > 1, got " + t);
-	let n = k(e, t), r = t, i = 0n, a = 1n;
+	let n = A(e, t), r = t, i = 0n, a = 1n;
 	for (; n !== 0n;) {
 		let e = r / n, t = r - n * e, o = i - a * e;
 		r = n, n = t, i = a, a = o;
 	}
 	if (r !== 1n) throw Error("invert: does not exist");
-	return k(i, t);
+	return A(i, t);
 }, Fi = (e) => {
 	let t = ia[e];
 	if (typeof t != "function") throw Error("hashes." + e + " not set");
@@ -3195,18 +3196,18 @@ var pi = async (e) => ui.getPublicKey(e), mi = Object.freeze, hi = 5789604461865
 		return xi;
 	}
 	static fromAffine(t) {
-		return new e(t.x, t.y, 1n, A(t.x * t.y));
+		return new e(t.x, t.y, 1n, j(t.x * t.y));
 	}
 	static fromBytes(t, n = !1) {
 		let r = Ti(t, "point", Si), i = r[31];
 		r[31] = i & -129;
 		let a = Ui(r);
 		n || ji(a, 0n, hi);
-		let o = A(a * a), { isValid: s, value: c } = qi(k(o - 1n), A(_i * o + 1n));
+		let o = j(a * a), { isValid: s, value: c } = qi(A(o - 1n), j(_i * o + 1n));
 		if (!s) throw Error("bad point: y not sqrt");
 		let l = !!(i & 128);
 		if (!n && c === 0n && l) throw Error("bad point: x==0, isLastByteOdd");
-		return l !== !!(c & 1n) && (c = k(-c)), new e(c, a, 1n, A(c * a));
+		return l !== !!(c & 1n) && (c = A(-c)), new e(c, a, 1n, j(c * a));
 	}
 	static fromHex(t, n) {
 		return e.fromBytes(Oi(t), n);
@@ -3220,27 +3221,27 @@ var pi = async (e) => ui.getPublicKey(e), mi = Object.freeze, hi = 5789604461865
 	assertValidity() {
 		let e = bi, t = _i, n = this;
 		if (n.is0()) throw Error("bad point: ZERO");
-		let { X: r, Y: i, Z: a, T: o } = n, s = A(r * r), c = A(i * i), l = A(a * a), u = A(l * l);
-		if (A(l * (A(s * e) + c)) !== k(u + A(t * A(s * c)))) throw Error("bad point: equation left != right (1)");
-		if (A(r * i) !== A(a * o)) throw Error("bad point: equation left != right (2)");
+		let { X: r, Y: i, Z: a, T: o } = n, s = j(r * r), c = j(i * i), l = j(a * a), u = j(l * l);
+		if (j(l * (j(s * e) + c)) !== A(u + j(t * j(s * c)))) throw Error("bad point: equation left != right (1)");
+		if (j(r * i) !== j(a * o)) throw Error("bad point: equation left != right (2)");
 		return this;
 	}
 	equals(e) {
 		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Li(e);
-		return A(t * o) === A(i * r) && A(n * o) === A(a * r);
+		return j(t * o) === j(i * r) && j(n * o) === j(a * r);
 	}
 	is0() {
 		return this.equals(Vi);
 	}
 	negate() {
-		return new e(k(-this.X), this.Y, this.Z, k(-this.T));
+		return new e(A(-this.X), this.Y, this.Z, A(-this.T));
 	}
 	double() {
-		let { X: t, Y: n, Z: r } = this, i = bi, a = A(t * t), o = A(n * n), s = A(2n * r * r), c = A(i * a), l = k(t + n), u = k(A(l * l) - a - o), d = k(c + o), f = k(d - s), p = k(c - o), m = A(u * f), h = A(d * p), g = A(u * p), _ = A(f * d);
+		let { X: t, Y: n, Z: r } = this, i = bi, a = j(t * t), o = j(n * n), s = j(2n * r * r), c = j(i * a), l = A(t + n), u = A(j(l * l) - a - o), d = A(c + o), f = A(d - s), p = A(c - o), m = j(u * f), h = j(d * p), g = j(u * p), _ = j(f * d);
 		return new e(m, h, _, g);
 	}
 	add(t) {
-		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Li(t), u = bi, d = _i, f = A(n * o), p = A(r * s), m = A(A(a * d) * l), h = A(i * c), g = k(A(k(n + r) * k(o + s)) - f - p), _ = k(h - m), ee = k(h + m), te = k(p - A(u * f)), ne = A(g * _), v = A(ee * te), y = A(g * te), b = A(_ * ee);
+		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Li(t), u = bi, d = _i, f = j(n * o), p = j(r * s), m = j(j(a * d) * l), h = j(i * c), g = A(j(A(n + r) * A(o + s)) - f - p), _ = A(h - m), ee = A(h + m), te = A(p - j(u * f)), ne = j(g * _), v = j(ee * te), y = j(g * te), b = j(_ * ee);
 		return new e(ne, v, b, y);
 	}
 	subtract(e) {
@@ -3264,10 +3265,10 @@ var pi = async (e) => ui.getPublicKey(e), mi = Object.freeze, hi = 5789604461865
 			y: 1n
 		};
 		let r = Pi(n, hi);
-		if (A(n * r) !== 1n) throw Error("invalid inverse");
+		if (j(n * r) !== 1n) throw Error("invalid inverse");
 		return {
-			x: A(e * r),
-			y: A(t * r)
+			x: j(e * r),
+			y: j(t * r)
 		};
 	}
 	toBytes() {
@@ -3286,18 +3287,18 @@ var pi = async (e) => ui.getPublicKey(e), mi = Object.freeze, hi = 5789604461865
 	isTorsionFree() {
 		return this.multiply(gi / 2n, !1).double().add(this).is0();
 	}
-}, Bi = new zi(vi, yi, 1n, k(vi * yi)), Vi = new zi(0n, 1n, 1n, 0n);
+}, Bi = new zi(vi, yi, 1n, A(vi * yi)), Vi = new zi(0n, 1n, 1n, 0n);
 zi.BASE = Bi, zi.ZERO = Vi;
 var Hi = (e) => Oi(Ei(ji(e, 0n, Ri), 64)).reverse(), Ui = (e) => BigInt("0x" + Di(Uint8Array.from(wi(e)).reverse())), Wi = (e, t) => {
 	let n = e;
-	for (; t-- > 0;) n = A(n * n);
+	for (; t-- > 0;) n = j(n * n);
 	return n;
 }, Gi = (e) => {
-	let t = A(A(e * e) * e), n = A(Wi(A(Wi(t, 2) * t), 1) * e), r = A(Wi(n, 5) * n), i = A(Wi(r, 10) * r), a = A(Wi(i, 20) * i), o = A(Wi(a, 40) * a);
-	return A(Wi(A(Wi(A(Wi(A(Wi(o, 80) * o), 80) * o), 10) * r), 2) * e);
+	let t = j(j(e * e) * e), n = j(Wi(j(Wi(t, 2) * t), 1) * e), r = j(Wi(n, 5) * n), i = j(Wi(r, 10) * r), a = j(Wi(i, 20) * i), o = j(Wi(a, 40) * a);
+	return j(Wi(j(Wi(j(Wi(j(Wi(o, 80) * o), 80) * o), 10) * r), 2) * e);
 }, Ki = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, qi = (e, t) => {
-	let n = A(t * A(t * t)), r = A(e * A(n * Gi(A(e * A(A(n * n) * t))))), i = A(t * A(r * r)), a = r, o = A(r * Ki), s = i === e, c = i === k(-e), l = i === k(-e * Ki);
-	return s && (r = a), (c || l) && (r = o), (k(r) & 1n) == 1n && (r = k(-r)), {
+	let n = j(t * j(t * t)), r = j(e * j(n * Gi(j(e * j(j(n * n) * t))))), i = j(t * j(r * r)), a = r, o = j(r * Ki), s = i === e, c = i === A(-e), l = i === A(-e * Ki);
+	return s && (r = a), (c || l) && (r = o), (A(r) & 1n) == 1n && (r = A(-r)), {
 		isValid: s || c,
 		value: r
 	};
@@ -3418,25 +3419,25 @@ var va = async (...e) => (await _a()).verify(...e), ya = class extends $n {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = O(e);
+		}), this._rawKey = k(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: O(e),
-			additionalData: O(n)
+			iv: k(e),
+			additionalData: k(n)
 		};
-		return await this._api.encrypt(r, this._key, O(t));
+		return await this._api.encrypt(r, this._key, k(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: O(e),
-			additionalData: O(n)
+			iv: k(e),
+			additionalData: k(n)
 		};
-		return await this._api.decrypt(r, this._key, O(t));
+		return await this._api.decrypt(r, this._key, k(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -3563,7 +3564,7 @@ var wa = new Uint8Array([
 		return await Ca();
 	}
 	async export(e, t) {
-		let n = O(e);
+		let n = k(e);
 		if (n.byteLength > 8192) throw new zn("Too long exporter context");
 		try {
 			return await this._kdf.labeledExpand(this.exporterSecret, wa, new Uint8Array(n), t);
@@ -3659,11 +3660,11 @@ var Na = function(e, t, n, r) {
 	constructor() {
 		super(...arguments), Fa.set(this, void 0);
 	}
-	async open(e, t = D.buffer) {
+	async open(e, t = O.buffer) {
 		Pa(this, Fa, Na(this, Fa, "f") ?? new Ma(), "f");
 		let n = await Na(this, Fa, "f").lock(), r;
 		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), O(e), O(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), k(e), k(t));
 		} catch (e) {
 			throw new Kn(e);
 		} finally {
@@ -3692,11 +3693,11 @@ var La = function(e, t, n, r) {
 			value: void 0
 		}), za.set(this, void 0), this.enc = r;
 	}
-	async seal(e, t = D.buffer) {
+	async seal(e, t = O.buffer) {
 		Ra(this, za, La(this, za, "f") ?? new Ma(), "f");
 		let n = await La(this, za, "f").lock(), r;
 		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), O(e), O(t));
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), k(e), k(t));
 		} catch (e) {
 			throw new Gn(e);
 		} finally {
@@ -3812,20 +3813,20 @@ var Va = new Uint8Array([
 		let t = await this._kem.decap(e), n;
 		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? er.Base : er.Auth : e.senderPublicKey === void 0 ? er.Psk : er.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = D.buffer) {
+	async seal(e, t, n = O.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = D.buffer) {
+	async open(e, t, n = O.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? D : _r(n.psk.id), i = await this._kdf.labeledExtract(D, Ga, r), a = n.info === void 0 ? D : _r(n.info), o = await this._kdf.labeledExtract(D, Ua, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? O : _r(n.psk.id), i = await this._kdf.labeledExtract(O, Ga, r), a = n.info === void 0 ? O : _r(n.info), o = await this._kdf.labeledExtract(O, Ua, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? D : _r(n.psk.key), l = this._kdf.buildLabeledIkm(Ka, c), u = this._kdf.buildLabeledInfo(Ha, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		let c = n.psk === void 0 ? O : _r(n.psk.key), l = this._kdf.buildLabeledIkm(Ka, c), u = this._kdf.buildLabeledInfo(Ha, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
 		if (this._aead.id === nr.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
@@ -3950,7 +3951,7 @@ var Va = new Uint8Array([
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(O(e), !0);
+			return await this._importRawKey(k(e), !0);
 		} catch (e) {
 			throw new Vn(e);
 		}
@@ -3968,7 +3969,7 @@ var Va = new Uint8Array([
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(O(e), !1);
+			return await this._importRawKey(k(e), !1);
 		} catch (e) {
 			throw new Vn(e);
 		}
@@ -3994,7 +3995,7 @@ var Va = new Uint8Array([
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = O(e), n = await this._hkdf.labeledExtract(D, wr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Tr, D, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = k(e), n = await this._hkdf.labeledExtract(O, wr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Tr, O, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
@@ -4082,7 +4083,7 @@ var Va = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function j(e) {
+function M(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
@@ -4143,11 +4144,11 @@ function uo(e, t) {
 function fo(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(j(t), j(n));
+			let r = await e.extract(M(t), M(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(j(t), j(n), r);
+			let i = await e.expand(M(t), M(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
@@ -4160,7 +4161,7 @@ var po = { randomBytes(e) {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, M = class extends mo {
+}, N = class extends mo {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
@@ -4180,7 +4181,7 @@ var po = { randomBytes(e) {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, N = class extends mo {
+}, P = class extends mo {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
@@ -4192,9 +4193,9 @@ async function yo(e, t, n) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: j(t),
-					info: j(i)
-				}, j(r), a ? j(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: M(t),
+					info: M(i)
+				}, M(r), a ? M(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
 				throw new vo(`${e}`);
@@ -4203,8 +4204,8 @@ async function yo(e, t, n) {
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: j(r)
-			}, j(t), i ? j(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: M(r)
+			}, M(t), i ? M(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -4213,21 +4214,21 @@ async function yo(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: j(i)
+				info: M(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(j(t), r))
+				secret: new Uint8Array(await a.export(M(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: j(a),
-					enc: j(r)
+					info: M(a),
+					enc: M(r)
 				});
-				return new Uint8Array(await o.export(j(t), i));
+				return new Uint8Array(await o.export(M(t), i));
 			} catch (e) {
 				throw new vo(`${e}`);
 			}
@@ -4235,14 +4236,14 @@ async function yo(e, t, n) {
 		async importPrivateKey(t) {
 			try {
 				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? bo(t) : t;
-				return await n.kem.deserializePrivateKey(j(r));
+				return await n.kem.deserializePrivateKey(M(r));
 			} catch (e) {
 				throw new vo(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(j(e));
+				return await n.kem.deserializePublicKey(M(e));
 			} catch (e) {
 				throw new vo(`${e}`);
 			}
@@ -4264,7 +4265,7 @@ async function yo(e, t, n) {
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(j(e));
+			let t = await n.kem.deriveKeyPair(M(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -4372,11 +4373,11 @@ var Ro = class {
 	}
 	async wrap(e) {
 		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await Lo(e, Io, t);
-		return t.fill(0), S(n);
+		return t.fill(0), C(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new T(C(t)), i = await wo.decrypt(e, r.take(Po), Io, r.take(r.left));
-		for (let e = new T(i); e.left > 0;) {
+		let r = new E(w(t)), i = await wo.decrypt(e, r.take(Po), Io, r.take(r.left));
+		for (let e = new E(i); e.left > 0;) {
 			let [t, r] = [e.integer(4), e.take(No)];
 			t < n && this.add(t, r);
 		}
@@ -4386,20 +4387,20 @@ var Ro = class {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return S(y(i, await Lo(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return C(y(i, await Lo(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new T(C(t)), r = n.integer(4), i = n.take(Po), a = this.keys.get(r);
+		let n = new E(w(t)), r = n.integer(4), i = n.take(Po), a = this.keys.get(r);
 		return a ? {
 			fields: wt(await wo.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
-			nonce: ie(i)
+			nonce: re(i)
 		} : null;
 	}
 	erase() {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, P = {
+}, F = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -4423,10 +4424,10 @@ function zo(e) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw w();
+			if (t < 1 || t > 3) throw T();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw w();
+		if (n + a > e.length) throw T();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -4435,68 +4436,68 @@ function zo(e) {
 	}
 	return t;
 }
-function F(e, t) {
-	return zo(I(e, t));
-}
 function I(e, t) {
-	if (e?.tag !== t) throw w();
+	return zo(Bo(e, t));
+}
+function Bo(e, t) {
+	if (e?.tag !== t) throw T();
 	return e.content;
 }
-function Bo(e) {
+function Vo(e) {
 	let t = [], n = 0;
-	for (let r of I(e, P.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of Bo(e, F.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var Vo = (e) => String.fromCharCode(...e);
-function Ho(e) {
-	let t = Vo(I(e, e?.tag === P.time ? P.time : P.utcTime)), n = e?.tag === P.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw w();
+var Ho = (e) => String.fromCharCode(...e);
+function Uo(e) {
+	let t = Ho(Bo(e, e?.tag === F.time ? F.time : F.utcTime)), n = e?.tag === F.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw T();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function Uo(e) {
-	if (e.length === 0 || e[0] >= 128) throw w();
+function Wo(e) {
+	if (e.length === 0 || e[0] >= 128) throw T();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
-var Wo = [
-	P.email,
-	P.dns,
-	P.uri,
-	P.address
+var Go = [
+	F.email,
+	F.dns,
+	F.uri,
+	F.address
 ];
-function Go(e, t) {
+function Ko(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== P.address && !Ko(t) ? !1 : (r.length === 0 || r.some((e) => qo(t, e))) && !n.some((e) => !e.permitted && qo(t, e));
+	return t.tag !== F.address && !qo(t) ? !1 : (r.length === 0 || r.some((e) => Jo(t, e))) && !n.some((e) => !e.permitted && Jo(t, e));
 }
-function Ko(e) {
-	let t = Vo(e.content).toLowerCase(), n = e.tag === P.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === P.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === P.uri && /^[\d.]+$/.test(n ?? "");
+function qo(e) {
+	let t = Ho(e.content).toLowerCase(), n = e.tag === F.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === F.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === F.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function qo(e, { permitted: t, base: n }) {
-	if (e.tag === P.address) {
+function Jo(e, { permitted: t, base: n }) {
+	if (e.tag === F.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = Ko(e), i = Vo(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === P.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === P.email && a >= 0) return r === o && Vo(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = qo(e), i = Ho(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === F.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === F.email && a >= 0) return r === o && Ho(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var Jo = "2.5.29.32.0";
-function Yo(e) {
+var Yo = "2.5.29.32.0";
+function Xo(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [Jo];
+	], i = [Yo];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Jo && (i.includes(e) || i.includes(Jo)));
-		if (o.asserted.includes(Jo) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Jo || e.subject === Jo)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Jo)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Yo && (i.includes(e) || i.includes(Yo)));
+		if (o.asserted.includes(Yo) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Yo || e.subject === Yo)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Yo)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -4504,23 +4505,23 @@ function Yo(e) {
 	return !0;
 }
 // src/lib/account/signature.ts
-var { subtle: Xo } = crypto, Zo = 1024, Qo = {
+var { subtle: Zo } = crypto, Qo = 1024, $o = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, $o = {
+}, es = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, es = {
+}, ts = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, ts = {
+}, ns = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, ns = {
+}, rs = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -4547,19 +4548,19 @@ var { subtle: Xo } = crypto, Zo = 1024, Qo = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function rs(e) {
-	if (!e) throw w();
-	let [t, n] = F(e, P.sequence), [r, i] = F(t, P.sequence), a;
-	switch (Bo(r)) {
+function is(e) {
+	if (!e) throw T();
+	let [t, n] = I(e, F.sequence), [r, i] = I(t, F.sequence), a;
+	switch (Vo(r)) {
 		case "1.2.840.10045.2.1":
-			a = Qo[Bo(i)];
+			a = $o[Vo(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = F(zo(I(n, P.bits).slice(1))[0], P.sequence);
-			is(I(e, P.integer)) >= Zo && (a = "RSA");
+			let [e] = I(zo(Bo(n, F.bits).slice(1))[0], F.sequence);
+			as(Bo(e, F.integer)) >= Qo && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -4567,94 +4568,94 @@ function rs(e) {
 		kind: a
 	} : null;
 }
-function is(e) {
+function as(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function as(e) {
-	let [t, n] = F(e, P.sequence);
-	return Bo(t) === "1.2.840.113549.1.1.10" ? os(n) : ns[Bo(t)] ?? null;
-}
 function os(e) {
+	let [t, n] = I(e, F.sequence);
+	return Vo(t) === "1.2.840.113549.1.1.10" ? ss(n) : rs[Vo(t)] ?? null;
+}
+function ss(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
 		162,
 		163
 	].map((t) => {
-		let n = F(e, P.sequence).find((e) => e.tag === t);
+		let n = I(e, F.sequence).find((e) => e.tag === t);
 		return n && zo(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => es[Bo(F(e, P.sequence)[0])], [o, s] = F(n, P.sequence), c = a(t);
-	return !c || Bo(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Uo(I(r, P.integer)) === ts[c] ? {
+	let a = (e) => ts[Vo(I(e, F.sequence)[0])], [o, s] = I(n, F.sequence), c = a(t);
+	return !c || Vo(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Wo(Bo(r, F.integer)) === ns[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function ss(e, t) {
+function cs(e, t) {
 	let n = new Uint8Array(2 * t);
-	return F(zo(e)[0], P.sequence).forEach((e, r) => {
-		let i = I(e, P.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw w();
+	return I(zo(e)[0], F.sequence).forEach((e, r) => {
+		let i = Bo(e, F.integer), a = i.slice(+(i[0] === 0));
+		if (r > 1 || a.length > t) throw T();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function cs({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => Xo.importKey("spki", e, t, !1, ["verify"]);
+async function ls({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => Zo.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
 		case "Ed25519": return t === "Ed25519" && e.length === 44 && va(e.slice(12), r, i);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && Xo.verify(n, await a({
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && Zo.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), ss(i, $o[t]), r);
-		default: return t === "RSA" && Xo.verify({
+		}), cs(i, es[t]), r);
+		default: return t === "RSA" && Zo.verify({
 			name: n.name,
-			saltLength: ts[n.hash]
+			saltLength: ns[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/lib/account/certificate.ts
-var ls = 100;
-function us(e, t, n) {
+var us = 100;
+function ds(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
-			let e = I(t, P.bits).slice(1);
+			let e = Bo(t, F.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = F(t, P.sequence).filter((e) => Wo.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = I(t, F.sequence).filter((e) => Go.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of F(t, P.sequence)) e.tag === P.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Uo(I(e, P.integer));
+			for (let e of I(t, F.sequence)) e.tag === F.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Wo(Bo(e, F.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = F(t, P.sequence).flatMap((e) => zo(e.content).map((t) => {
-				let [n] = F(t, P.sequence);
-				if (!n || e.tag !== P.permitted && e.tag !== P.excluded) throw w();
+			let e = I(t, F.sequence).flatMap((e) => zo(e.content).map((t) => {
+				let [n] = I(t, F.sequence);
+				if (!n || e.tag !== F.permitted && e.tag !== F.excluded) throw T();
 				return {
-					permitted: e.tag === P.permitted,
+					permitted: e.tag === F.permitted,
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => Wo.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => Go.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = F(t, P.sequence).map((e) => Bo(F(e, P.sequence)[0])), !0;
-		case "2.5.29.33": return n.policies.mappings = F(t, P.sequence).map((e) => {
-			let [t, n] = F(e, P.sequence);
+		case "2.5.29.32": return n.policies.asserted = I(t, F.sequence).map((e) => Vo(I(e, F.sequence)[0])), !0;
+		case "2.5.29.33": return n.policies.mappings = I(t, F.sequence).map((e) => {
+			let [t, n] = I(e, F.sequence);
 			return {
-				issuer: Bo(t),
-				subject: Bo(n)
+				issuer: Vo(t),
+				subject: Vo(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of F(t, P.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Uo(e.content);
+			for (let e of I(t, F.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Wo(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = F(t, P.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Bo(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = Uo(I(t, P.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = I(t, F.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Vo(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = Wo(Bo(t, F.integer)), !0;
 		default: return !1;
 	}
 }
-function ds(e) {
+function fs(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -4671,37 +4672,37 @@ function ds(e) {
 			inhibitAny: Infinity
 		}
 	}, n = /* @__PURE__ */ new Set();
-	for (let r of e ? F(F(e, P.extensions)[0], P.sequence) : []) {
-		let [e, ...i] = F(r, P.sequence), a = Bo(e);
-		if (n.has(a)) throw w();
+	for (let r of e ? I(I(e, F.extensions)[0], F.sequence) : []) {
+		let [e, ...i] = I(r, F.sequence), a = Vo(e);
+		if (n.has(a)) throw T();
 		n.add(a);
-		let o = i[0]?.tag === P.boolean && i[0].content[0] !== 0, s = I(i.at(-1), P.octets), c = a.startsWith("2.5.29.") && us(a, zo(s)[0], t);
+		let o = i[0]?.tag === F.boolean && i[0].content[0] !== 0, s = Bo(i.at(-1), F.octets), c = a.startsWith("2.5.29.") && ds(a, zo(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function fs(e) {
-	let t = zo(e), [n, r, i] = F(t[0], P.sequence), a = F(n, P.sequence), o = a[0]?.tag === P.version ? Uo(I(F(a.shift(), P.version)[0], P.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(I(r, P.sequence), I(c, P.sequence))) throw w();
-	Uo(I(s, P.integer));
-	let [m, h] = F(u, P.sequence), g = ds(o === 3 ? p.find((e) => e.tag === P.extensions) : void 0);
+function ps(e) {
+	let t = zo(e), [n, r, i] = I(t[0], F.sequence), a = I(n, F.sequence), o = a[0]?.tag === F.version ? Wo(Bo(I(a.shift(), F.version)[0], F.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !S(Bo(r, F.sequence), Bo(c, F.sequence))) throw T();
+	Wo(Bo(s, F.integer));
+	let [m, h] = I(u, F.sequence), g = fs(o === 3 ? p.find((e) => e.tag === F.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === P.dns).map((e) => Vo(e.content)),
-		from: Ho(m),
-		until: Ho(h),
-		publicKey: rs(f),
+		names: g.altNames.filter((e) => e.tag === F.dns).map((e) => Ho(e.content)),
+		from: Uo(m),
+		until: Uo(h),
+		publicKey: is(f),
 		issuer: l.whole,
 		subject: d.whole,
-		selfIssued: x(l.whole, d.whole),
+		selfIssued: S(l.whole, d.whole),
 		signed: n.whole,
-		scheme: as(r),
-		signature: I(i, P.bits).slice(1)
+		scheme: os(r),
+		signature: Bo(i, F.bits).slice(1)
 	};
 }
-var ps = {
+var ms = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -4716,58 +4717,58 @@ var ps = {
 		hash: "SHA-256"
 	}
 };
-async function ms({ publicKey: e }, t, n) {
-	let r = e && ps[e.kind];
-	return e && r ? cs(e, r, t, n) : !1;
+async function hs({ publicKey: e }, t, n) {
+	let r = e && ms[e.kind];
+	return e && r ? ls(e, r, t, n) : !1;
 }
-function hs(e, t) {
+function gs(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function gs(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => Go(t.subtrees, e))) && (!n || Yo(e));
+function _s(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => Ko(t.subtrees, e))) && (!n || Xo(e));
 }
-async function _s(e, t, n) {
-	let [r, ...i] = e.map(fs);
-	if (!r || !hs(r, n)) return null;
-	if (t.some((e) => x(e, r.der))) return r;
+async function vs(e, t, n) {
+	let [r, ...i] = e.map(ps);
+	if (!r || !gs(r, n)) return null;
+	if (t.some((e) => S(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [fs(e)];
+			return [ps(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => hs(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => gs(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > ls || !gs(e, l, o)) && await cs(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > us || !_s(e, l, o)) && await ls(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var vs = new xa(), ys = new Sa();
-async function bs(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await Cs(e, t, a, i).createSenderContext({
-		recipientPublicKey: Ss,
+var ys = new xa(), bs = new Sa();
+async function xs(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await ws(e, t, a, i).createSenderContext({
+		recipientPublicKey: Cs,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: ws(o)
+		context: Ts(o)
 	};
 }
-async function xs(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await Cs(e, t, a, r).createRecipientContext({
-		recipientKey: Ss,
+async function Ss(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await ws(e, t, a, r).createRecipientContext({
+		recipientKey: Cs,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), ws(o);
+	return a.fill(0), Ts(o);
 }
-var Ss = {};
-function Cs({ id: e }, t, n, r) {
+var Cs = {};
+function ws({ id: e }, t, n, r) {
 	return new Xa({
 		kem: {
 			id: e,
@@ -4781,7 +4782,7 @@ function Cs({ id: e }, t, n, r) {
 		aead: t
 	});
 }
-function ws(e) {
+function Ts(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -4789,82 +4790,82 @@ function ws(e) {
 	};
 }
 // node_modules/@noble/hashes/_u64.js
-var Ts = /* @__PURE__ */ BigInt(2 ** 32 - 1), Es = /* @__PURE__ */ BigInt(32);
-function Ds(e, t = !1) {
+var Es = /* @__PURE__ */ BigInt(2 ** 32 - 1), Ds = /* @__PURE__ */ BigInt(32);
+function Os(e, t = !1) {
 	return t ? {
-		h: Number(e & Ts),
-		l: Number(e >> Es & Ts)
+		h: Number(e & Es),
+		l: Number(e >> Ds & Es)
 	} : {
-		h: Number(e >> Es & Ts) | 0,
-		l: Number(e & Ts) | 0
+		h: Number(e >> Ds & Es) | 0,
+		l: Number(e & Es) | 0
 	};
 }
-function Os(e, t = !1) {
+function ks(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Ds(e[a], t);
+		let { h: n, l: o } = Os(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var ks = (e, t, n) => e << n | t >>> 32 - n, As = (e, t, n) => t << n | e >>> 32 - n, js = (e, t, n) => t << n - 32 | e >>> 64 - n, Ms = (e, t, n) => e << n - 32 | t >>> 64 - n;
+var As = (e, t, n) => e << n | t >>> 32 - n, js = (e, t, n) => t << n | e >>> 32 - n, Ms = (e, t, n) => t << n - 32 | e >>> 64 - n, Ns = (e, t, n) => e << n - 32 | t >>> 64 - n;
 // node_modules/@noble/hashes/utils.js
-function Ns(e) {
+function Ps(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Ps(e, t = "") {
+function Fs(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function Fs(e, t, n = "") {
-	let r = Ns(e), i = e?.length, a = t !== void 0;
+function Is(e, t, n = "") {
+	let r = Ps(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Is(e) {
+function Ls(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	Ps(e.outputLen), Ps(e.blockLen);
+	Fs(e.outputLen), Fs(e.blockLen);
 }
-function Ls(e, t = !0) {
+function Rs(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function Rs(e, t) {
-	Fs(e, void 0, "digestInto() output");
+function zs(e, t) {
+	Is(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function zs(e) {
+function Bs(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function Bs(...e) {
+function Vs(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function Vs(e) {
+function Hs(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function Hs(e, t) {
+function Us(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var Us = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Ws(e) {
+var Ws = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Gs(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function Gs(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Ws(e[t]);
+function Ks(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Gs(e[t]);
 	return e;
 }
-var Ks = Us ? (e) => e : Gs;
-function qs(e, t = {}) {
+var qs = Ws ? (e) => e : Ks;
+function Js(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var Js = (e) => ({ oid: Uint8Array.from([
+var Ys = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -4876,36 +4877,36 @@ var Js = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), Ys = BigInt(0), Xs = BigInt(1), Zs = BigInt(2), Qs = BigInt(7), $s = BigInt(256), ec = BigInt(113), tc = [], nc = [], rc = [];
-for (let e = 0, t = Xs, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], tc.push(2 * (5 * r + n)), nc.push((e + 1) * (e + 2) / 2 % 64);
-	let i = Ys;
-	for (let e = 0; e < 7; e++) t = (t << Xs ^ (t >> Qs) * ec) % $s, t & Zs && (i ^= Xs << (Xs << BigInt(e)) - Xs);
-	rc.push(i);
+]) }), Xs = BigInt(0), Zs = BigInt(1), Qs = BigInt(2), $s = BigInt(7), ec = BigInt(256), tc = BigInt(113), nc = [], rc = [], ic = [];
+for (let e = 0, t = Zs, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], nc.push(2 * (5 * r + n)), rc.push((e + 1) * (e + 2) / 2 % 64);
+	let i = Xs;
+	for (let e = 0; e < 7; e++) t = (t << Zs ^ (t >> $s) * tc) % ec, t & Qs && (i ^= Zs << (Zs << BigInt(e)) - Zs);
+	ic.push(i);
 }
-var ic = Os(rc, !0), ac = ic[0], oc = ic[1], sc = (e, t, n) => n > 32 ? js(e, t, n) : ks(e, t, n), cc = (e, t, n) => n > 32 ? Ms(e, t, n) : As(e, t, n);
-function lc(e, t = 24) {
+var ac = ks(ic, !0), oc = ac[0], sc = ac[1], cc = (e, t, n) => n > 32 ? Ms(e, t, n) : As(e, t, n), lc = (e, t, n) => n > 32 ? Ns(e, t, n) : js(e, t, n);
+function uc(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = sc(a, o, 1) ^ n[r], c = cc(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = cc(a, o, 1) ^ n[r], c = lc(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = nc[n], a = sc(t, i, r), o = cc(t, i, r), s = tc[n];
+			let r = rc[n], a = cc(t, i, r), o = lc(t, i, r), s = nc[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= ac[r], e[1] ^= oc[r];
+		e[0] ^= oc[r], e[1] ^= sc[r];
 	}
-	Bs(n);
+	Vs(n);
 }
-var uc = class e {
+var dc = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -4918,17 +4919,17 @@ var uc = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Ps(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = zs(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Fs(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Bs(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		Ks(this.state32), lc(this.state32, this.rounds), Ks(this.state32), this.posOut = 0, this.pos = 0;
+		qs(this.state32), uc(this.state32, this.rounds), qs(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Ls(this), Fs(e);
+		Rs(this), Is(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -4944,7 +4945,7 @@ var uc = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Ls(this, !1), Fs(e), this.finish();
+		Rs(this, !1), Is(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -4958,94 +4959,94 @@ var uc = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return Ps(e), this.xofInto(new Uint8Array(e));
+		return Fs(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (Rs(e, this), this.finished) throw Error("digest() was already called");
+		if (zs(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, Bs(this.state);
+		this.destroyed = !0, Vs(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, dc = /* @__PURE__ */ ((e, t, n, r = {}) => qs(() => new uc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Js(8)), { subtle: fc } = crypto, pc = fc, mc = { name: "ML-KEM-768" }, hc = "raw-public", gc = async (e, t) => new Uint8Array(await fc.deriveBits({
+}, fc = /* @__PURE__ */ ((e, t, n, r = {}) => Js(() => new dc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Ys(8)), { subtle: pc } = crypto, mc = pc, hc = { name: "ML-KEM-768" }, gc = "raw-public", _c = async (e, t) => new Uint8Array(await pc.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), _c = async (e, t = "raw") => new Uint8Array(await fc.exportKey(t, e)), vc = new Za(), yc = {
+}, e, 256)), vc = async (e, t = "raw") => new Uint8Array(await pc.exportKey(t, e)), yc = new Za(), bc = {
 	id: 16,
 	async generate() {
-		let e = await fc.generateKey({
+		let e = await pc.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return bc(e.privateKey, await _c(e.publicKey));
+		return xc(e.privateKey, await vc(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await vc.encap({ recipientPublicKey: await xc(e) });
+		let { enc: t, sharedSecret: n } = await yc.encap({ recipientPublicKey: await Sc(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function bc(e, t) {
+function xc(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await xc(t)
+				publicKey: await Sc(t)
 			};
-			return new Uint8Array(await vc.decap({
+			return new Uint8Array(await yc.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw w();
+				throw T();
 			}));
 		}
 	};
 }
-var xc = (e) => vc.deserializePublicKey(e).catch(() => {
-	throw w();
-}), Sc = 1184, Cc = 1088, wc = {
+var Sc = (e) => yc.deserializePublicKey(e).catch(() => {
+	throw T();
+}), Cc = 1184, wc = 1088, Tc = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([fc.generateKey(mc, !1, ["encapsulateBits", "decapsulateBits"]), fc.generateKey("X25519", !1, ["deriveBits"])]);
-		return Tc(async (t) => new Uint8Array(await pc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await _c(e.publicKey, hc), await _c(t.publicKey)));
+		let [e, t] = await Promise.all([pc.generateKey(hc, !1, ["encapsulateBits", "decapsulateBits"]), pc.generateKey("X25519", !1, ["deriveBits"])]);
+		return Ec(async (t) => new Uint8Array(await mc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await vc(e.publicKey, gc), await vc(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw w();
-		let t = e.slice(Sc), [n, r, i] = await Promise.all([
-			fc.importKey(hc, e.slice(0, Sc), mc, !0, ["encapsulateBits"]).catch(() => {
-				throw w();
+		if (e.length !== 1216) throw T();
+		let t = e.slice(Cc), [n, r, i] = await Promise.all([
+			pc.importKey(gc, e.slice(0, Cc), hc, !0, ["encapsulateBits"]).catch(() => {
+				throw T();
 			}),
-			fc.importKey("raw", t, "X25519", !0, []),
-			fc.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await pc.encapsulateBits("ML-KEM-768", n), s = await _c(i.publicKey), c = Ec(new Uint8Array(a), await gc(i.privateKey, r), s, t);
+			pc.importKey("raw", t, "X25519", !0, []),
+			pc.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await mc.encapsulateBits("ML-KEM-768", n), s = await vc(i.publicKey), c = Dc(new Uint8Array(a), await _c(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function Tc(e, t, n) {
+function Ec(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw w();
-			let i = r.slice(Cc), a = await fc.importKey("raw", i, "X25519", !0, []);
-			return Ec(await e(r.slice(0, Cc)), await gc(t, a), i, n.slice(Sc));
+			if (r.length !== 1120) throw T();
+			let i = r.slice(wc), a = await pc.importKey("raw", i, "X25519", !0, []);
+			return Dc(await e(r.slice(0, wc)), await _c(t, a), i, n.slice(Cc));
 		}
 	};
 }
-function Ec(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = dc(i);
+function Dc(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = fc(i);
 	for (let n of [
 		e,
 		t,
@@ -5053,21 +5054,21 @@ function Ec(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Dc;
-function Oc() {
-	return Dc ??= wc.generate().then(() => !0, () => !1), Dc;
+var Oc;
+function kc() {
+	return Oc ??= Tc.generate().then(() => !0, () => !1), Oc;
 }
 // src/lib/e2ee/connectorcert.ts
-var kc = 2400, Ac = 5, jc = 2 ** 40, Mc = 8192, Nc = 3e5, Pc = 864e5, Fc = [
+var Ac = 2400, jc = 5, Mc = 2 ** 40, Nc = 8192, Pc = 3e5, Fc = 864e5, Ic = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions"
-], Ic = (e, ...t) => y(v(`${e}\0`), ...t.map(re));
-function Lc(e) {
-	let t = new T(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
+], Lc = (e, ...t) => y(v(`${e}\0`), ...t.map(x));
+function Rc(e) {
+	let t = new E(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
-	let a = new T(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
+	let a = new E(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
 		s(),
 		s(),
 		s()
@@ -5077,8 +5078,8 @@ function Lc(e) {
 		a.integer(8)
 	];
 	a.end();
-	let m = f < p && p < jc && (p - f) * 1e3 <= Pc;
-	if (o !== 1 || !m || i.length > Ac || e.length > kc) throw Error("e2ee: malformed connector certificate");
+	let m = f < p && p < Mc && (p - f) * 1e3 <= Fc;
+	if (o !== 1 || !m || i.length > jc || e.length > Ac) throw Error("e2ee: malformed connector certificate");
 	return {
 		domain: c,
 		type: l,
@@ -5091,19 +5092,19 @@ function Lc(e) {
 		signature: r
 	};
 }
-async function Rc(e, t) {
+async function zc(e, t) {
 	try {
-		let n = C(e), r = new T(n), [i, a, o] = [
-			Lc(r.bytes16()),
+		let n = w(e), r = new E(n), [i, a, o] = [
+			Rc(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), S(n) !== e || i.type !== t.kind || !Fc.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), C(n) !== e || i.type !== t.kind || !Ic.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
-		let s = Ic("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
+		let s = Lc("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
 		return await va(i.key, s, o) ? {
 			subject: t,
 			encryptionKey: a,
@@ -5113,30 +5114,30 @@ async function Rc(e, t) {
 		return null;
 	}
 }
-async function zc({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
+async function Bc({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
 	try {
-		let o = await _s(r, a, n);
-		return o !== null && o.names.includes(i) && await ms(o, y(v("sotto kms 1 connector\0"), e), t);
+		let o = await vs(r, a, n);
+		return o !== null && o.names.includes(i) && await hs(o, y(v("sotto kms 1 connector\0"), e), t);
 	} catch {
 		return !1;
 	}
 }
-async function Bc({ certificate: e }, t, n, r) {
+async function Vc({ certificate: e }, t, n, r) {
 	let i = e.chain.length > 0;
-	return e.domain === t.domain ? await zc(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Nc) || !r && n > e.until + Nc ? "invalid" : n > e.until + Pc ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
+	return e.domain === t.domain ? await Bc(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Pc) || !r && n > e.until + Pc ? "invalid" : n > e.until + Fc ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
 }
-async function Vc({ subject: e, encryptionKey: t }, n, r, i) {
-	if (r.length > Mc) throw new l("too_large");
-	let a = Ic(`sotto connector 1 ${i ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), o = y(a, r), s = i ? y(await i(o), r) : y(r);
+async function Hc({ subject: e, encryptionKey: t }, n, r, i) {
+	if (r.length > Nc) throw new l("too_large");
+	let a = Lc(`sotto connector 1 ${i ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), o = y(a, r), s = i ? y(await i(o), r) : y(r);
 	try {
-		let { enc: e, context: n } = await bs(yc, vs, t, a);
+		let { enc: e, context: n } = await xs(bc, ys, t, a);
 		return y(e, await n.seal(s));
 	} finally {
 		for (let e of [o, s]) e.fill(0);
 	}
 }
 // src/lib/e2ee/certifications.ts
-var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Xc = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), Zc = class {
+var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Zc = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), Qc = class {
 	provider;
 	room;
 	changed;
@@ -5149,30 +5150,30 @@ var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = 
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - qc, !1);
+		this.fetchTrust(performance.now() - Jc, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !Yc(e) ? e : {
+		return !e.connector || !Xc(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(Xc(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(Zc(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(Xc(e));
+		let t = this.checks.get(Zc(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
 	isUnverified(e) {
-		let t = this.checks.get(Xc(e));
+		let t = this.checks.get(Zc(e));
 		return t?.result.state === "uncertified" && t.proof !== null;
 	}
 	retain(e) {
-		let t = new Set(e.filter(Yc).map(Xc));
+		let t = new Set(e.filter(Xc).map(Zc));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
@@ -5180,9 +5181,9 @@ var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = 
 	}
 	startCheck(e, t) {
 		let n = At(e);
-		if (!n.connector || !Yc(n)) return null;
-		let r = this.checks.get(Xc(n));
-		if (r && (r.result.state === "invalid" || x(r.credential, e.credential))) return r.done;
+		if (!n.connector || !Xc(n)) return null;
+		let r = this.checks.get(Zc(n));
+		if (r && (r.result.state === "invalid" || S(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
 			seenAt: performance.now(),
@@ -5191,9 +5192,9 @@ var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = 
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(Xc(n), i);
+		this.checks.set(Zc(n), i);
 		let { kind: a } = n.connector, { certificate: o } = wt(e.credential);
-		return typeof o != "string" || o === "" || !Fc.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = Rc(o, {
+		return typeof o != "string" || o === "" || !Ic.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = zc(o, {
 			kind: a,
 			room: this.room,
 			participant: n.participant,
@@ -5206,9 +5207,9 @@ var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = 
 			e.result = { state: "invalid" };
 			return;
 		}
-		let a = S(t.certificate.key), o = async (e) => {
+		let a = C(t.certificate.key), o = async (e) => {
 			if (!e) return null;
-			let i = await Bc(t, e, e.clockAtZero + n, r);
+			let i = await Vc(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
 			let { basis: o, fingerprint: s } = e.service;
 			return i === "certified" ? {
@@ -5219,9 +5220,9 @@ var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = 
 				fingerprint: s
 			} : { state: i };
 		}, s = async (e) => o(await this.fetchTrust(e, t.certificate.chain.length === 0)), c = await o(this.trustByServiceKey.get(a));
-		if (c?.state !== "certified" && (c = await s(n - Wc)), c?.state !== "certified" && (c = await s(c ? n : n - Kc) ?? c), !c && e.result !== i) return;
+		if (c?.state !== "certified" && (c = await s(n - Gc)), c?.state !== "certified" && (c = await s(c ? n : n - qc) ?? c), !c && e.result !== i) return;
 		e.result = c ?? { state: "uncertified" };
-		let l = !c && performance.now() - n < qc ? Jc : qc;
+		let l = !c && performance.now() - n < Jc ? Yc : Jc;
 		e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), l));
 	}
 	async retry() {
@@ -5235,19 +5236,19 @@ var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = 
 		let n = performance.now(), r = new Promise((e) => {
 			let i = !1, a = setTimeout(() => {
 				i = !0, e(null);
-			}, Hc);
+			}, Uc);
 			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((r) => {
 				let a = r ? {
 					...r,
 					clockAtZero: Date.now() + r.clockOffsetMs - performance.now()
 				} : null;
-				e(a), !a || !i || this.closed || performance.now() - n > Uc || (this.request = {
+				e(a), !a || !i || this.closed || performance.now() - n > Wc || (this.request = {
 					at: n,
 					withChain: t,
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				E("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < Gc && (this.request = null), e(null);
+				D("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < Kc && (this.request = null), e(null);
 			}).finally(() => clearTimeout(a));
 		});
 		return this.request = {
@@ -5256,11 +5257,11 @@ var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = 
 			trust: r
 		}, r;
 	}
-}, Qc = 6e4, $c = 2e4, el = (e) => e.connector?.certification?.state, tl = (e) => ({
+}, $c = 6e4, el = 2e4, tl = (e) => e.connector?.certification?.state, nl = (e) => ({
 	topic: "uncertified",
 	id: Zt(e) ?? "",
 	name: e.name
-}), nl = class {
+}), rl = class {
 	certifications;
 	self;
 	hooks;
@@ -5270,21 +5271,21 @@ var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = 
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new Zc(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new Qc(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = el(this.certifications.describe(e));
+		let { participant: n, name: r } = e, i = tl(this.certifications.describe(e));
 		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
-		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(tl(e))) return this.stopWaiting(n), !0;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(nl(e))) return this.stopWaiting(n), !0;
 		if (this.certifications.isUnverified(e)) {
 			let e = this.unverifiedSince.get(n) ?? performance.now();
-			if (this.unverifiedSince.set(n, e), performance.now() - e < $c) return !1;
+			if (this.unverifiedSince.set(n, e), performance.now() - e < el) return !1;
 		}
-		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), Qc)), this.hooks.sendConsent.askToAdd(tl(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), $c)), this.hooks.sendConsent.askToAdd(nl(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
 		return this.waiting.has(e) || this.unverifiedSince.has(e);
@@ -5293,20 +5294,20 @@ var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = 
 		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => el(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => tl(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => el(e) === "uncertified").map(tl).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => tl(e) === "uncertified").map(nl).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
 		return this.hooks.withEpoch(async ({ members: r, mls: i }) => {
 			let a = [...r.values()].find((t) => t.participant === e && t.connector?.admittedBy === this.self), o = a && this.certifications.findProof(a);
 			if (!o) throw new l("connector_uncertified");
-			return Vc(o, t, n, (e) => i.sign(e));
+			return Hc(o, t, n, (e) => i.sign(e));
 		});
 	}
 	close() {
@@ -5316,7 +5317,7 @@ var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = 
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, rl = 3, il = 10, al = 3, ol = 30, sl = class {
+}, il = 3, al = 10, ol = 3, sl = 30, cl = class {
 	history = [];
 	undecryptable = [];
 	observe(e, t) {
@@ -5325,11 +5326,11 @@ var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = 
 			owner: t
 		})));
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
-			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && cl(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i(ol, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
-			return a && !this.undecryptable.some((t) => cl(t, e.owner)) && this.undecryptable.push(e.owner), [
-				["tampered", e.report.forged > 0 && r("forged") >= rl],
-				["replayed", e.report.replayed > 0 && r("replayed") >= il],
-				["swapped", i(al, (t) => ul(t) && t.report.origin?.participant === e.report.origin?.participant)],
+			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && ll(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i(sl, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
+			return a && !this.undecryptable.some((t) => ll(t, e.owner)) && this.undecryptable.push(e.owner), [
+				["tampered", e.report.forged > 0 && r("forged") >= il],
+				["replayed", e.report.replayed > 0 && r("replayed") >= al],
+				["swapped", i(ol, (t) => dl(t) && t.report.origin?.participant === e.report.origin?.participant)],
 				["undecryptable", a]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
@@ -5338,31 +5339,31 @@ var Hc = 5e3, Uc = 6e4, Wc = 6e4, Gc = 1e3, Kc = 15e3, qc = 3e4, Jc = 3e3, Yc = 
 		});
 	}
 	listDroppedSlots() {
-		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(ll).map((e) => e.report.mid));
+		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(ul).map((e) => e.report.mid));
 		return e.filter((e) => t.length > 0 && t.every((t) => t.includes(e)));
 	}
 	takeRecovered() {
 		let e = this.undecryptable;
-		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => cl(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
+		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => ll(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
 	}
-}, cl = (e, t) => e.participant === t.participant && e.source === t.source, ll = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
-function ul({ report: { origin: e }, owner: t }) {
-	return e !== null && !cl(e, t);
+}, ll = (e, t) => e.participant === t.participant && e.source === t.source, ul = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
+function dl({ report: { origin: e }, owner: t }) {
+	return e !== null && !ll(e, t);
 }
 // src/lib/account/device.ts
-var { subtle: dl } = crypto;
-async function fl() {
+var { subtle: fl } = crypto;
+async function pl() {
 	try {
-		return await pl(await dl.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await ml(await fl.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return pl(await dl.generateKey({
+		return ml(await fl.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function pl({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await dl.exportKey("jwk", t);
+async function ml({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await fl.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -5377,76 +5378,76 @@ async function pl({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function ml({ key: e }, t) {
-	return new Uint8Array(await dl.sign(e.algorithm.name === "ECDSA" ? {
+async function hl({ key: e }, t) {
+	return new Uint8Array(await fl.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function hl(e, t) {
-	return ml(e, y(v("sotto kms 1 client"), b(0, 1), t));
+function gl(e, t) {
+	return hl(e, y(v("sotto kms 1 client"), b(0, 1), t));
 }
-async function gl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function _l(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: _l(),
+		jti: vl(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = S(await ae(v(r)))), i && (o.nonce = i);
+	r && (o.ath = C(await ie(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => S(v(JSON.stringify(e)))).join(".");
-	return `${s}.${S(await ml(e, v(s)))}`;
+	}, o].map((e) => C(v(JSON.stringify(e)))).join(".");
+	return `${s}.${C(await hl(e, v(s)))}`;
 }
-function _l() {
-	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+function vl() {
+	return C(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function vl(e) {
+async function yl(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await dl.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => dl.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await fl.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => fl.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return pl({
-		privateKey: await dl.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return ml({
+		privateKey: await fl.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: yl } = crypto, bl = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), re(v(e)), re(v(t)), re(n));
-async function xl(e, t, n) {
+var { subtle: bl } = crypto, xl = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), x(v(e)), x(v(t)), x(n));
+async function Sl(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: S(await ml(e, bl(n)))
+		signature: C(await hl(e, xl(n)))
 	};
 }
-async function Sl(e, t, n) {
+async function Cl(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await Cl(r, n), s = wl(i);
-		if (!o || o.jkt !== S(await ae(v(JSON.stringify(s))))) return null;
-		if (s.kty !== "EC") return await va(C(s.x), bl(t), C(a)) ? o : null;
+		let { attestation: r, key: i, signature: a } = e, o = await wl(r, n), s = Tl(i);
+		if (!o || o.jkt !== C(await ie(v(JSON.stringify(s))))) return null;
+		if (s.kty !== "EC") return await va(w(s.x), xl(t), w(a)) ? o : null;
 		let c = {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		}, l = await yl.importKey("jwk", s, c, !1, ["verify"]);
-		return await yl.verify(c, l, C(a), bl(t)) ? o : null;
+		}, l = await bl.importKey("jwk", s, c, !1, ["verify"]);
+		return await bl.verify(c, l, w(a), xl(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function Cl(e, t) {
+async function wl(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
-	for (let e of t) if (await va(e, v(`${n}.${r}`), C(i))) return JSON.parse(new TextDecoder().decode(C(r)));
+	for (let e of t) if (await va(e, v(`${n}.${r}`), w(i))) return JSON.parse(new TextDecoder().decode(w(r)));
 	return null;
 }
-function wl(e) {
+function Tl(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -5459,7 +5460,7 @@ function wl(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var Tl = 6e4, El = 2e3, Dl = 6e4, Ol = 864e5, kl = class {
+var El = 6e4, Dl = 2e3, Ol = 6e4, kl = 864e5, Al = class {
 	service = null;
 	provider;
 	room;
@@ -5470,7 +5471,7 @@ var Tl = 6e4, El = 2e3, Dl = 6e4, Ol = 864e5, kl = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = El;
+	retryMs = Dl;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -5490,7 +5491,7 @@ var Tl = 6e4, El = 2e3, Dl = 6e4, Ol = 864e5, kl = class {
 			let t = wt(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && x(a.leaf.signatureKey, i) && x(a.credential, r) || (a = {
+			a && S(a.leaf.signatureKey, i) && S(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -5516,7 +5517,7 @@ var Tl = 6e4, El = 2e3, Dl = 6e4, Ol = 864e5, kl = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Ol);
+		let n = Date.now() - (this.sources.has(e) ? 0 : kl);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -5525,10 +5526,10 @@ var Tl = 6e4, El = 2e3, Dl = 6e4, Ol = 864e5, kl = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = El;
+				this.retryMs = Dl;
 			} catch (e) {
 				let { code: t } = u(e);
-				E("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+				D("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
 			}
 			this.running = !1, this.changed();
 		}
@@ -5536,14 +5537,14 @@ var Tl = 6e4, El = 2e3, Dl = 6e4, Ol = 864e5, kl = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Dl);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Ol);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - Tl), i = await Sl(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await Sl(t, e, r.keys));
+		let r = await this.issuerSince(n - El), i = await Cl(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await Cl(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
@@ -5563,7 +5564,7 @@ var Tl = 6e4, El = 2e3, Dl = 6e4, Ol = 864e5, kl = class {
 		}
 		return this.issuer;
 	}
-}, Al = class {
+}, jl = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -5572,8 +5573,8 @@ var Tl = 6e4, El = 2e3, Dl = 6e4, Ol = 864e5, kl = class {
 			number: e,
 			members: r
 		}), {
-			added: jl(r, n),
-			removed: jl(n, r)
+			added: Ml(r, n),
+			removed: Ml(n, r)
 		};
 	}
 	invite(e) {
@@ -5593,8 +5594,8 @@ var Tl = 6e4, El = 2e3, Dl = 6e4, Ol = 864e5, kl = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, jl = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function Ml(e, t, n = !1) {
+}, Ml = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function Nl(e, t, n = !1) {
 	let r = t.connector && !Jt(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
@@ -5608,23 +5609,23 @@ function Ml(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var Nl = 32, Pl = v("sottovl2"), Fl = 32, Il = 16, Ll = 12, Rl = 16384, zl = (e) => /^vl_[\w-]{43}$/.test(e), Bl = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function Vl(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ll));
+var Pl = 32, Fl = v("sottovl2"), Il = 32, Ll = 16, Rl = 12, zl = 16384, Bl = (e) => /^vl_[\w-]{43}$/.test(e), Vl = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function Hl(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Rl));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function Hl(e, t, n) {
+async function Ul(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, Ll),
+		iv: n.slice(0, Rl),
 		additionalData: t
-	}, e, n.slice(Ll)));
+	}, e, n.slice(Rl)));
 }
-var Ul = class e {
+var Wl = class e {
 	token;
 	id;
 	room;
@@ -5633,15 +5634,15 @@ var Ul = class e {
 		this.room = e, this.token = t, this.id = n, this.wrappingKey = r;
 	}
 	static async parse(t, n) {
-		let r = C(n);
-		return r.length === 48 ? e.import("", r) : (await Wl.parse(t, n)).access;
+		let r = w(n);
+		return r.length === 48 ? e.import("", r) : (await Gl.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${S(n.slice(0, Fl))}`, i = `vl_${S(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
-		return new e(t, r, i, await Bl(n.slice(Fl)));
+		let r = `vl1.${C(n.slice(0, Il))}`, i = `vl_${C(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
+		return new e(t, r, i, await Vl(n.slice(Il)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = Rl, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+		let r = zl, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
 			r -= v(t).length;
 			let n = v(r < 0 ? "" : t);
 			return [
@@ -5651,11 +5652,11 @@ var Ul = class e {
 			];
 		}));
 		t.fill(0);
-		let a = await Vl(this.wrappingKey, this.bindEpoch(e), i);
-		return i.fill(0), S(y(b(e, 4), a));
+		let a = await Hl(this.wrappingKey, this.bindEpoch(e), i);
+		return i.fill(0), C(y(b(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = Gl(e), n = await Hl(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new T(n), i = r.take(Il), a = /* @__PURE__ */ new Map();
+		let t = Kl(e), n = await Ul(this.wrappingKey, this.bindEpoch(t), w(e).slice(4)), r = new E(n), i = r.take(Ll), a = /* @__PURE__ */ new Map();
 		for (; r.left > 0;) a.set(r.integer(2), Et(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
@@ -5666,7 +5667,7 @@ var Ul = class e {
 	bindEpoch(e) {
 		return y(b(e, 4), v(this.id), v(this.room));
 	}
-}, Wl = class e {
+}, Gl = class e {
 	text;
 	access;
 	keyV2;
@@ -5677,38 +5678,38 @@ var Ul = class e {
 		return this.access.id;
 	}
 	static generate(t, n = 2) {
-		let r = crypto.getRandomValues(new Uint8Array(Nl));
-		return n === 2 && r.set(Pl), e.parse(t, S(r));
+		let r = crypto.getRandomValues(new Uint8Array(Pl));
+		return n === 2 && r.set(Fl), e.parse(t, C(r));
 	}
 	static async parse(t, n) {
-		let r = C(n);
-		if (r.length !== Nl || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		let r = w(n);
+		if (r.length !== Pl || C(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: v(t),
 			info: v(e)
-		}, i, 8 * n)), o = Pl.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", Fl), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Il));
-		return new e(n, await Ul.import(o ? "" : t, s), o ? S(s) : "");
+		}, i, 8 * n)), o = Fl.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", Il), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Ll));
+		return new e(n, await Wl.import(o ? "" : t, s), o ? C(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, S(await Hl(await Bl(n), /* @__PURE__ */ new Uint8Array(), C(r))));
+		return e.parse(t, C(await Ul(await Vl(n), /* @__PURE__ */ new Uint8Array(), w(r))));
 	}
 	async seal(e) {
-		return S(await Vl(await Bl(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
+		return C(await Hl(await Vl(e), /* @__PURE__ */ new Uint8Array(), w(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, Gl = (e) => new T(C(e)).integer(4), Kl = ({ participant: e, connector: t }) => t?.kind === "viewers" || zl(e), ql = (e) => kt(e, "viewers") || ["recorder", "viewers"].includes(At(e).connector?.kind ?? "");
-async function Jl(e, t, n, r, i) {
+}, Kl = (e) => new E(w(e)).integer(4), ql = ({ participant: e, connector: t }) => t?.kind === "viewers" || Bl(e), Jl = (e) => kt(e, "viewers") || ["recorder", "viewers"].includes(At(e).connector?.kind ?? "");
+async function Yl(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
 		member: At(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(ql)) return { active: !1 };
+	if (!o.every(Jl)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
@@ -5728,18 +5729,18 @@ async function Jl(e, t, n, r, i) {
 		}
 	};
 }
-function Yl(e) {
-	let t = e.filter(Kl);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => zl(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function Xl(e) {
+	let t = e.filter(ql);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => Bl(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/lib/e2ee/membership.ts
-var Xl = 4096, Zl = class extends Error {
+var Zl = 4096, Ql = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Ql = class {
+}, $l = class {
 	mls;
 	room;
 	self;
@@ -5758,7 +5759,7 @@ var Xl = 4096, Zl = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Dt(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Dt(this.self, await this.hooks.prove(e)))), C(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
@@ -5767,10 +5768,10 @@ var Xl = 4096, Zl = class extends Error {
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new Zl("handshake", "the task does not fit the group");
-		let r = eu(n), i = await Jl(this.mls, n, e, this.self.participant, t);
+		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new Ql("handshake", "the task does not fit the group");
+		let r = tu(n), i = await Yl(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => Kl(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => ql(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => w(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -5792,31 +5793,31 @@ var Xl = 4096, Zl = class extends Error {
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new Zl("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(C(t)));
+		if (n && C(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (!this.entered) throw new Ql("handshake", "a commit arrived outside the group");
+		return this.enter(e, await this.entered.mls.process(w(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new Zl("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(C(t)));
+		if (this.checkOrder(e), !this.applicant) throw new Ql("handshake", "a Welcome arrived without a KeyPackage");
+		return this.enter(e, await this.applicant.join(w(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant?.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new Zl("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new Ql("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(C(t)), i = At(r);
-			return Kl(i) || n && !ql(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			let r = await this.mls.inspect(w(t)), i = At(r);
+			return ql(i) || n && !Jl(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
 		let { participant: n } = Ot(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !zl(n) && !x(r, t);
+		return r !== void 0 && !Bl(n) && !S(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -5827,45 +5828,45 @@ var Xl = 4096, Zl = class extends Error {
 	}
 	checkAndEnter(e, t) {
 		let { room: n, pin: r, epochOffset: i } = Ct(t.groupId);
-		if (Wt(r, this.hooks.pin())) throw new Zl("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new Zl("handshake", "the group is of another room, policy or epoch");
+		if (Wt(r, this.hooks.pin())) throw new Ql("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new Ql("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new Zl("impostor", "a participant has another signature key", Ot(a.credential).name);
+		if (a) throw new Ql("impostor", "a participant has another signature key", Ot(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: eu(t)
+			members: tu(t)
 		};
-		if ($l(this.entered, o, r), !Yl([...o.members.values()])) throw new Zl("connector", "the leaf of a viewer link is invalid");
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new Zl("connector", "a connector names this client, which did not add it");
+		if (eu(this.entered, o, r), !Xl([...o.members.values()])) throw new Ql("connector", "the leaf of a viewer link is invalid");
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new Ql("connector", "a connector names this client, which did not add it");
 		for (let e of t.leaves) this.signatureKeys.set(Ot(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function $l(e, { mls: t, members: n }, r) {
+function eu(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new Zl("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new Ql("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new Zl("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new Ql("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function eu({ leaves: e }) {
+function tu({ leaves: e }) {
 	let t = new Map(e.map((e) => [e.index, At(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new Zl("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Xl)) throw new Zl("handshake", "the group is too large");
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new Ql("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= Zl)) throw new Ql("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var tu = "sotto.v1", nu = {
+var nu = "sotto.v1", ru = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, ru = {
+}, iu = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -5875,7 +5876,7 @@ var tu = "sotto.v1", nu = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, iu = 4096, au = class {
+}, au = 4096, ou = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -5945,7 +5946,7 @@ var tu = "sotto.v1", nu = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > nu.chatBytes) throw new l("too_large");
+		if (v(t).length > ru.chatBytes) throw new l("too_large");
 		if (Tt(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
@@ -5965,12 +5966,12 @@ var tu = "sotto.v1", nu = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > iu && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > au && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Tt(o.slice(0, nu.chatBytes))
+			text: Tt(o.slice(0, ru.chatBytes))
 		});
 	}
-}, ou = 15e3, su = 2e3, cu = .25, lu = ({ connector: e }) => e?.kind !== "viewers", uu = class {
+}, su = 15e3, cu = 2e3, lu = .25, uu = ({ connector: e }) => e?.kind !== "viewers", du = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -6005,28 +6006,28 @@ var tu = "sotto.v1", nu = {
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!lu(e)) return "here";
+		if (!uu(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= ou ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= su ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > ou ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > su ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= ou;
+		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= su;
 	}
 	chargeGrace(e) {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), !(t <= 0)) {
 			this.chargedAt = e;
-			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, ou) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, su) * (this.isBusy ? cu : 1));
+			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, su) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, cu) * (this.isBusy ? lu : 1));
 		}
 	}
-}, du = class {
+}, fu = class {
 	messages;
 	send;
 	state;
@@ -6055,7 +6056,7 @@ var tu = "sotto.v1", nu = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => E("message dropped", String(e)));
+		}).catch((e) => D("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -6092,7 +6093,7 @@ var tu = "sotto.v1", nu = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, fu = 5e3, pu = 1e3, mu = class {
+}, pu = 5e3, mu = 1e3, hu = class {
 	frames;
 	consent;
 	changed;
@@ -6117,7 +6118,7 @@ var tu = "sotto.v1", nu = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), pu))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), mu))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -6126,7 +6127,7 @@ var tu = "sotto.v1", nu = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, fu);
+		}, pu);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -6145,7 +6146,7 @@ var tu = "sotto.v1", nu = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, hu = 75e3, gu = /* @__PURE__ */ new Uint8Array(), _u = (e) => e.exportSecret("sotto viewer link 1", gu, 16), vu = (e) => [...e?.members.values() ?? []].find(Kl)?.participant, yu = class {
+}, gu = 75e3, _u = /* @__PURE__ */ new Uint8Array(), vu = (e) => e.exportSecret("sotto viewer link 1", _u, 16), yu = (e) => [...e?.members.values() ?? []].find(ql)?.participant, bu = class {
 	room;
 	version;
 	hooks;
@@ -6165,39 +6166,39 @@ var tu = "sotto.v1", nu = {
 	obtainPath() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = vu(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = yu(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && vu(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && yu(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new l("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && zl(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && Bl(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
 		let { secret: n } = this, r = t.leaves.map((e) => [e.index, At(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !Kl(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !ql(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.access.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", gu, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", _u, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await _u(t))
+			linkSecret: await n.seal(await vu(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = vu(e);
+		let r = yu(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + hu), r === void 0 || this.revoked.has(r)) return;
-			let i = await Wl.open(this.room, await _u(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + gu), r === void 0 || this.revoked.has(r)) return;
+			let i = await Gl.open(this.room, await vu(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -6209,28 +6210,28 @@ var tu = "sotto.v1", nu = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await Wl.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + hu, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await Gl.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + gu, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + hu)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), hu);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + gu)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), gu);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && vu(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), vu(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(ql) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
+		let { hooks: e } = this, t = () => this.heldId !== "" && yu(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), yu(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(Jl) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new l("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await Wl.generate(this.room, this.version);
-		vu(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + hu, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await Gl.generate(this.room, this.version);
+		yu(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + gu, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (u(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -6239,16 +6240,16 @@ var tu = "sotto.v1", nu = {
 		if (e === "zero-trust") throw new l("viewer_link_zero_trust");
 		if (t === "fallback") throw new l("viewer_link_unencrypted");
 		if (!n) throw new l("viewer_link_pending");
-		if (!n.mls.leaves.every(ql)) throw new l("viewer_link_outdated");
+		if (!n.mls.leaves.every(Jl)) throw new l("viewer_link_outdated");
 	}
-}, bu = 6e4, xu = 15e3, Su = 5e3, Cu = 1e3, wu = [
+}, xu = 6e4, Su = 15e3, Cu = 5e3, wu = 1e3, Tu = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], Tu = /* @__PURE__ */ new Uint8Array(), Eu = (e) => e.exportSecret("sotto chat history 1", Tu, 16), Du = class {
+], Eu = /* @__PURE__ */ new Uint8Array(), Du = (e) => e.exportSecret("sotto chat history 1", Eu, 16), Ou = class {
 	frames;
 	text;
 	consent;
@@ -6263,12 +6264,12 @@ var tu = "sotto.v1", nu = {
 	identities;
 	alarmReporter;
 	chatKeys = new Ro();
-	rosterWatch = new uu();
-	keyHolders = new Al();
+	rosterWatch = new du();
+	keyHolders = new jl();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
-	frameWatch = new sl();
+	frameWatch = new cl();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -6282,7 +6283,7 @@ var tu = "sotto.v1", nu = {
 			report: (e) => this.checkFrames(e),
 			unencryptable: r.unencryptable,
 			failed: r.failed
-		}), this.transitions = new mu(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new kl(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new nl(i, a, {
+		}), this.transitions = new hu(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Al(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new rl(i, a, {
 			identity: r.identity,
 			sendConsent: r.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -6292,7 +6293,7 @@ var tu = "sotto.v1", nu = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new Ql(e.mls, i, {
+		}), this.membership = new $l(e.mls, i, {
 			participant: a,
 			name: o.find((e) => e.id === a)?.name ?? ""
 		}, {
@@ -6307,23 +6308,23 @@ var tu = "sotto.v1", nu = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new yu(n, {
+		}), this.viewerLinks = new bu(n, {
 			request: r.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let s = new au(this.chatKeys, {
+		let s = new ou(this.chatKeys, {
 			sendEpoch: (e) => this.chatEpoch(e === "whiteboard" && t.get().encryption.policy !== "off"),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new du(s, r.request, () => t.get());
+		this.text = new fu(s, r.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), Cu), this.noteRoster(), this.enqueue(() => this.follow(e));
+		this.rosterTimer = setInterval(() => this.checkRoster(), wu), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
 		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && jn(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
@@ -6355,7 +6356,7 @@ var tu = "sotto.v1", nu = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Su);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Cu);
 				return;
 		}
 	}
@@ -6394,7 +6395,7 @@ var tu = "sotto.v1", nu = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
-			E("e2ee failed", String(e)), this.alarm(e instanceof Zl ? {
+			D("e2ee failed", String(e)), this.alarm(e instanceof Ql ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -6406,16 +6407,16 @@ var tu = "sotto.v1", nu = {
 		});
 	}
 	send(e) {
-		e.catch((e) => E("e2ee request refused", u(e).code));
+		e.catch((e) => D("e2ee request refused", u(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(Kt(e)), e.epoch < (this.state?.epoch ?? 0)) throw new Zl("rollback", `the state names epoch ${e.epoch}`);
+		if (await this.raisePin(Kt(e)), e.epoch < (this.state?.epoch ?? 0)) throw new Ql("rollback", `the state names epoch ${e.epoch}`);
 		(Wt(Kt(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: Ou(e)
+			fallback: ku(e)
 		} : {
 			...e,
 			policy: "required",
@@ -6449,12 +6450,12 @@ var tu = "sotto.v1", nu = {
 		let { commit: t, welcome: n, next: r, refused: i, invited: a } = await this.membership.commit(e, this.viewerLinks.heldId);
 		this.logChanges(this.keyHolders.invite(a), []);
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
-			commit: S(t),
-			welcome: n ? S(n) : "",
-			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Eu(r)) : ""
+			commit: C(t),
+			welcome: n ? C(n) : "",
+			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Du(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = bu - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = xu - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -6472,7 +6473,7 @@ var tu = "sotto.v1", nu = {
 	}
 	async advance(e, t, n, r) {
 		let i = this.membership.current !== null, a = await t().catch((t) => {
-			throw t instanceof Zl && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof Ql && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: o, members: s } = a;
 		this.identities.noteLeaves(o.leaves);
 		let c = this.connectors.certifications.verify(o.leaves, this.lastEpoch === 0);
@@ -6482,19 +6483,19 @@ var tu = "sotto.v1", nu = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Tu, 16)), n && await this.chatKeys.unwrap(await Eu(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Eu, 16)), n && await this.chatKeys.unwrap(await Du(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.hooks.entered?.(a, (e) => this.alarm(e)), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Tu, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Eu, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
-		}), E("e2ee epoch", e), await this.transitions.entered(e);
+		}), D("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => Ml("removed", e)), ...e.map((e) => Ml("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => Nl("removed", e)), ...e.map((e) => Nl("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch(e) {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -6507,7 +6508,7 @@ var tu = "sotto.v1", nu = {
 		return r.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + xu;
+		let t = performance.now() + Su;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -6578,7 +6579,7 @@ var tu = "sotto.v1", nu = {
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		E("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
+		D("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -6587,49 +6588,49 @@ var tu = "sotto.v1", nu = {
 		});
 	}
 };
-function Ou({ fallback: e }) {
+function ku({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: wu.find((t) => t === e?.kind) ?? "policy",
+		kind: Tu.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/lib/e2ee/sframe/worker.ts?worker&inline
-var ku = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`attachStreams`:G.onrtctransform({transformer:e});break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", Au = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", ku], { type: "text/javascript;charset=utf-8" });
-function ju(e) {
+var Au = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`attachStreams`:G.onrtctransform({transformer:e});break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", ju = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Au], { type: "text/javascript;charset=utf-8" });
+function Mu(e) {
 	let t;
 	try {
-		if (t = Au && (self.URL || self.webkitURL).createObjectURL(Au), !t) throw "";
+		if (t = ju && (self.URL || self.webkitURL).createObjectURL(ju), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(ku), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Au), { name: e?.name });
 	}
 }
 // src/lib/e2ee/transform.ts
-var Mu = 1e4, Nu = { encodedInsertableStreams: !0 };
-function Pu(e) {
-	return new Iu(e);
+var Nu = 1e4, Pu = { encodedInsertableStreams: !0 };
+function Fu(e) {
+	return new Lu(e);
 }
-async function Fu() {
+async function Iu() {
 	if (typeof RTCRtpScriptTransform != "function" && !("createEncodedStreams" in (globalThis.RTCRtpSender?.prototype ?? {}))) return !1;
 	let e;
 	try {
-		e = new ju();
+		e = new Mu();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), Mu), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), Nu), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var Iu = class {
+var Lu = class {
 	hooks;
-	worker = new ju();
+	worker = new Mu();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -6705,13 +6706,13 @@ var Iu = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && Lu(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && Ru(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function Lu(e) {
+async function Ru(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -6745,7 +6746,7 @@ function R(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function Ru(e, t) {
+function zu(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -6754,13 +6755,13 @@ function Ru(e, t) {
 		}
 	};
 }
-function zu(e, t) {
-	return Vu(e, t, (e, t) => t);
-}
 function Bu(e, t) {
+	return Hu(e, t, (e, t) => t);
+}
+function Vu(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function Vu(e, t, n) {
+function Hu(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -6772,10 +6773,10 @@ function Vu(e, t, n) {
 		}
 	};
 }
-function Hu(e) {
+function Uu(e) {
 	return () => [e, 0];
 }
-function Uu() {
+function Wu() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -6800,35 +6801,35 @@ function V(e, t) {
 		return [i, a];
 	};
 }
-function Wu(e) {
+function Gu(e) {
 	return (t) => V(e, (e) => e)(t);
 }
-var Gu = [0, () => {}], Ku = (e) => [1, (t, n) => {
+var Ku = [0, () => {}], qu = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], qu = (e, t) => {
+}], Ju = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, Ju = (e) => [2, (t, n) => {
+}, Yu = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], Yu = (e, t) => {
+}], Xu = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, Xu = (e) => [4, (t, n) => {
+}, Zu = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], Zu = (e, t) => {
+}], Qu = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, Qu = (e) => [8, (t, n) => {
+}, $u = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], $u = (e, t) => {
+}], ed = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -6836,12 +6837,12 @@ var Gu = [0, () => {}], Ku = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = ed(e.length);
+	let [t, n] = td(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function ed(e) {
+function td(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -6855,7 +6856,7 @@ function ed(e) {
 	}];
 	throw new ho("Length too large to encode (max is 2^30 - 1)");
 }
-function td(e, t = 0) {
+function nd(e, t = 0) {
 	if (t >= e.length) throw new ho("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
@@ -6880,7 +6881,7 @@ function td(e, t = 0) {
 }
 var U = (e, t) => {
 	if (t >= e.length) throw new ho("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = td(e, t), i = r + n;
+	let { length: n, lengthFieldSize: r } = nd(e, t), i = r + n;
 	if (t + i > e.length) throw new ho("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
@@ -6893,7 +6894,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = ed(n);
+		let [i, a] = td(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -6913,42 +6914,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function nd(e) {
+function rd(e) {
 	return V([W(V([B(H, oo), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function rd(e) {
+function id(e) {
 	return L(G(R([L(U, ao), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function id(e, t) {
+function ad(e, t) {
 	return B(W(V([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function ad(e, t) {
+function od(e, t) {
 	return L(G(R([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function od(e) {
-	return B(W(V([Qu, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
-}
 function sd(e) {
-	return L(G(R([$u, e], (e, t) => [e, t])), (e) => new Map(e));
+	return B(W(V([$u, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+}
+function cd(e) {
+	return L(G(R([ed, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function cd(e, t, n) {
-	return n.digest(ld(e, t));
+function ld(e, t, n) {
+	return n.digest(ud(e, t));
 }
-function ld(e, t) {
+function ud(e, t) {
 	let n = new TextEncoder().encode(e);
-	return z(Wu([H, H]))([n, t]);
+	return z(Gu([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function ud(e) {
+function dd(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -6961,9 +6962,9 @@ function ud(e) {
 		}];
 	};
 }
-function dd(e) {
+function fd(e) {
 	return (t, n) => {
-		if (qu(t, n)?.[0] == 1) {
+		if (Ju(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -6971,29 +6972,29 @@ function dd(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function fd(e) {
-	return (t) => Object.values(e).includes(t) ? pd(e)[t] : void 0;
-}
 function pd(e) {
+	return (t) => Object.values(e).includes(t) ? md(e)[t] : void 0;
+}
+function md(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function md(e) {
+function hd(e) {
 	return (t) => {
-		let n = fd(e)(t);
+		let n = pd(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function hd(e) {
+function gd(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var gd = {
+var _d = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -7013,219 +7014,219 @@ var gd = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, _d = B(Ju, hd(gd)), vd = Ru(Yu, md(gd)), yd = {
+}, vd = B(Yu, gd(_d)), yd = zu(Xu, hd(_d)), bd = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, bd = B(Ju, (e) => yd[e]), xd = Ru(Yu, fd(yd));
+}, xd = B(Yu, (e) => bd[e]), Sd = zu(Xu, pd(bd));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function Sd(e, t) {
+function Cd(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Cd = (e) => typeof e == "number" ? Ju(e) : bd(e), wd = Bu(xd, Yu), Td = V([Cd, H], (e) => [e.extensionType, e.extensionData]), Ed = R([wd, U], (e, t) => ({
+var wd = (e) => typeof e == "number" ? Yu(e) : xd(e), Td = Vu(Sd, Xu), Ed = V([wd, H], (e) => [e.extensionType, e.extensionData]), Dd = R([Td, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Dd(e, t) {
-	return e.filter((e) => !Od(e.extensionType)).every((e) => t.extensions.includes(kd(e.extensionType)));
-}
-function Od(e) {
-	return typeof e != "number";
+function Od(e, t) {
+	return e.filter((e) => !kd(e.extensionType)).every((e) => t.extensions.includes(Ad(e.extensionType)));
 }
 function kd(e) {
-	return typeof e == "number" ? e : yd[e];
+	return typeof e != "number";
+}
+function Ad(e) {
+	return typeof e == "number" ? e : bd[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function Ad(e, t, n, r) {
-	return r.sign(e, z(Wu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function jd(e, t, n, r) {
+	return r.sign(e, z(Gu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function jd(e, t, n, r, i) {
-	return i.verify(e, z(Wu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function Md(e, t, n, r, i) {
+	return i.verify(e, z(Gu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Md = { mls10: 1 }, Nd = B(Ju, (e) => Md[e]), Pd = Ru(Yu, fd(Md)), Fd = {
+var Nd = { mls10: 1 }, Pd = B(Yu, (e) => Nd[e]), Fd = zu(Xu, pd(Nd)), Id = {
 	basic: 1,
 	x509: 2
-}, Id = B(Ju, hd(Fd)), Ld = Ru(Yu, md(Fd)), Rd = V([
-	W(Nd),
-	W(_d),
-	W(Ju),
-	W(Ju),
-	W(Id)
+}, Ld = B(Yu, gd(Id)), Rd = zu(Xu, hd(Id)), zd = V([
+	W(Pd),
+	W(vd),
+	W(Yu),
+	W(Yu),
+	W(Ld)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), zd = R([
-	G(Pd),
-	G(vd),
-	G(Yu),
-	G(Yu),
-	G(Ld)
+]), Bd = R([
+	G(Fd),
+	G(yd),
+	G(Xu),
+	G(Xu),
+	G(Rd)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), Bd = V([Id, H], (e) => [e.credentialType, e.identity]), Vd = V([Id, W(H)], (e) => [e.credentialType, e.certificates]), Hd = V([Id, H], (e) => [e.credentialType, e.data]), Ud = (e) => {
+})), Vd = V([Ld, H], (e) => [e.credentialType, e.identity]), Hd = V([Ld, W(H)], (e) => [e.credentialType, e.certificates]), Ud = V([Ld, H], (e) => [e.credentialType, e.data]), Wd = (e) => {
 	switch (e.credentialType) {
-		case "basic": return Bd(e);
-		case "x509": return Vd(e);
-		default: return Hd(e);
+		case "basic": return Vd(e);
+		case "x509": return Hd(e);
+		default: return Ud(e);
 	}
-}, Wd = L(U, (e) => ({
+}, Gd = L(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), Gd = L(G(U), (e) => ({
+})), Kd = L(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), Kd = zu(Ld, (e) => {
+})), qd = Bu(Rd, (e) => {
 	switch (e) {
-		case "basic": return Wd;
-		case "x509": return Gd;
+		case "basic": return Gd;
+		case "x509": return Kd;
 	}
-}), qd = {
+}), Jd = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, Jd = B(Ku, (e) => qd[e]), Yd = Ru(qu, fd(qd)), Xd = V([Qu, Qu], (e) => [e.notBefore, e.notAfter]), Zd = R([$u, $u], (e, t) => ({
+}, Yd = B(qu, (e) => Jd[e]), Xd = zu(Ju, pd(Jd)), Zd = V([$u, $u], (e) => [e.notBefore, e.notAfter]), Qd = R([ed, ed], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), Qd = {
+})), $d = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, $d = V([
+}, ef = V([
 	H,
 	H,
-	Ud,
-	Rd
+	Wd,
+	zd
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), ef = R([
+]), tf = R([
 	U,
 	U,
-	Kd,
-	zd
+	qd,
+	Bd
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), tf = V([
-	Jd,
-	Xd,
-	W(Td)
+})), nf = V([
+	Yd,
+	Zd,
+	W(Ed)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), nf = V([Jd, W(Td)], (e) => [e.leafNodeSource, e.extensions]), rf = V([
-	Jd,
+]), rf = V([Yd, W(Ed)], (e) => [e.leafNodeSource, e.extensions]), af = V([
+	Yd,
 	H,
-	W(Td)
+	W(Ed)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), af = (e) => {
+]), of = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return tf(e);
-		case "update": return nf(e);
-		case "commit": return rf(e);
+		case "key_package": return nf(e);
+		case "update": return rf(e);
+		case "commit": return af(e);
 	}
-}, of = R([Zd, G(Ed)], (e, t) => ({
+}, sf = R([Qd, G(Dd)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), sf = L(G(Ed), (e) => ({
+})), cf = L(G(Dd), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), cf = R([U, G(Ed)], (e, t) => ({
+})), lf = R([U, G(Dd)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), lf = zu(Yd, (e) => {
+})), uf = Bu(Xd, (e) => {
 	switch (e) {
-		case "key_package": return of;
-		case "update": return sf;
-		case "commit": return cf;
+		case "key_package": return sf;
+		case "update": return cf;
+		case "commit": return lf;
 	}
-}), uf = V([
-	nf,
-	H,
-	Xu
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), df = V([
+}), df = V([
 	rf,
 	H,
-	Xu
+	Zu
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), ff = (e) => {
-	switch (e.leafNodeSource) {
-		case "key_package": return tf(e);
-		case "update": return uf(e);
-		case "commit": return df(e);
-	}
-}, pf = R([
-	sf,
-	U,
+]), ff = V([
+	af,
+	H,
 	Zu
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), pf = (e) => {
+	switch (e.leafNodeSource) {
+		case "key_package": return nf(e);
+		case "update": return df(e);
+		case "commit": return ff(e);
+	}
+}, mf = R([
+	cf,
+	U,
+	Qu
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), mf = R([
-	cf,
+})), hf = R([
+	lf,
 	U,
-	Zu
+	Qu
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-zu(Yd, (e) => {
+Bu(Xd, (e) => {
 	switch (e) {
-		case "key_package": return of;
-		case "update": return pf;
-		case "commit": return mf;
+		case "key_package": return sf;
+		case "update": return mf;
+		case "commit": return hf;
 	}
 });
-var hf = V([$d, ff], (e) => [e, e]), gf = V([
-	$d,
-	af,
+var gf = V([ef, pf], (e) => [e, e]), _f = V([
+	ef,
+	of,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), _f = R([
-	ef,
-	lf,
+]), vf = R([
+	tf,
+	uf,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), vf = Ru(_f, (e) => e.leafNodeSource === "key_package" ? e : void 0), yf = Ru(_f, (e) => e.leafNodeSource === "commit" ? e : void 0), bf = Ru(_f, (e) => e.leafNodeSource === "update" ? e : void 0);
-function xf(e, t, n) {
+})), yf = zu(vf, (e) => e.leafNodeSource === "key_package" ? e : void 0), bf = zu(vf, (e) => e.leafNodeSource === "commit" ? e : void 0), xf = zu(vf, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Sf(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -7245,66 +7246,66 @@ function xf(e, t, n) {
 		};
 	}
 }
-async function Sf(e, t, n) {
-	return {
-		...e,
-		signature: await Ad(t, "LeafNodeTBS", z(hf)(e), n)
-	};
-}
 async function Cf(e, t, n) {
 	return {
 		...e,
-		signature: await Ad(t, "LeafNodeTBS", z(hf)(e), n)
+		signature: await jd(t, "LeafNodeTBS", z(gf)(e), n)
 	};
 }
-function wf(e, t, n, r) {
-	return jd(e.signaturePublicKey, "LeafNodeTBS", z(hf)(xf(e, t, n)), e.signature, r);
+async function wf(e, t, n) {
+	return {
+		...e,
+		signature: await jd(t, "LeafNodeTBS", z(gf)(e), n)
+	};
 }
-function Tf(e, t) {
-	return jd(e.signaturePublicKey, "LeafNodeTBS", z(hf)(e), e.signature, t);
+function Tf(e, t, n, r) {
+	return Md(e.signaturePublicKey, "LeafNodeTBS", z(gf)(Sf(e, t, n)), e.signature, r);
+}
+function Ef(e, t) {
+	return Md(e.signaturePublicKey, "LeafNodeTBS", z(gf)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Ef = V([
-	Nd,
-	_d,
+var Df = V([
+	Pd,
+	vd,
 	H,
-	gf,
-	W(Td)
+	_f,
+	W(Ed)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Df = R([
-	Pd,
-	vd,
+]), Of = R([
+	Fd,
+	yd,
 	U,
-	vf,
-	G(Ed)
+	yf,
+	G(Dd)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), Of = V([Ef, H], (e) => [e, e.signature]), kf = R([Df, U], (e, t) => ({
+})), kf = V([Df, H], (e) => [e, e.signature]), Af = R([Of, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function Af(e, t, n) {
+async function jf(e, t, n) {
 	return {
 		...e,
-		signature: await Ad(t, "KeyPackageTBS", z(Ef)(e), n)
+		signature: await jd(t, "KeyPackageTBS", z(Df)(e), n)
 	};
 }
-async function jf(e, t) {
-	return jd(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(Ef)(e), e.signature, t);
+async function Mf(e, t) {
+	return Md(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(Df)(e), e.signature, t);
 }
-function Mf(e, t) {
-	return cd("MLS 1.0 KeyPackage Reference", z(Of)(e), t);
+function Nf(e, t) {
+	return ld("MLS 1.0 KeyPackage Reference", z(kf)(e), t);
 }
-async function Nf(e, t, n, r, i, a, o) {
+async function Pf(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -7319,20 +7320,20 @@ async function Nf(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await Af({
+		publicPackage: await jf({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Cf(u, i.signKey, a.signature),
+			leafNode: await wf(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function Pf(e, t, n, r, i) {
-	return i.expand(e, z(Wu([
-		Ju,
+function Ff(e, t, n, r, i) {
+	return i.expand(e, z(Gu([
+		Yu,
 		H,
 		H
 	]))([
@@ -7342,72 +7343,72 @@ function Pf(e, t, n, r, i) {
 	]), r);
 }
 async function K(e, t, n) {
-	return Pf(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return Ff(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var Ff = {
+var If = {
 	external: 1,
 	resumption: 2
-}, If = B(Ku, (e) => Ff[e]), Lf = Ru(qu, fd(Ff)), Rf = {
+}, Lf = B(qu, (e) => If[e]), Rf = zu(Ju, pd(If)), zf = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, zf = B(Ku, (e) => Rf[e]), Bf = Ru(qu, fd(Rf)), Vf = V([If, H], (e) => [e.psktype, e.pskId]), Hf = V([
-	If,
-	zf,
+}, Bf = B(qu, (e) => zf[e]), Vf = zu(Ju, pd(zf)), Hf = V([Lf, H], (e) => [e.psktype, e.pskId]), Uf = V([
+	Lf,
+	Bf,
 	H,
-	Qu
+	$u
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), Uf = R([
-	Bf,
+]), Wf = R([
+	Vf,
 	U,
-	$u
+	ed
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), Wf = (e) => {
+})), Gf = (e) => {
 	switch (e.psktype) {
-		case "external": return Vf(e);
-		case "resumption": return Hf(e);
+		case "external": return Hf(e);
+		case "resumption": return Uf(e);
 	}
-}, Gf = zu(Lf, (e) => {
+}, Kf = Bu(Rf, (e) => {
 	switch (e) {
 		case "external": return L(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return L(Uf, (t) => ({
+		case "resumption": return L(Wf, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), Kf = V([Wf, H], (e) => [e, e.pskNonce]), qf = R([Gf, U], (e, t) => ({
+}), qf = V([Gf, H], (e) => [e, e.pskNonce]), Jf = R([Kf, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), Jf = V([
-	Kf,
-	Ju,
-	Ju
+})), Yf = V([
+	qf,
+	Yu,
+	Yu
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function Yf(e, t, n, r, i, a) {
+async function Xf(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await Pf(await a.kdf.extract(o, n), "derived psk", z(Jf)({
+	return a.kdf.extract(await Ff(await a.kdf.extract(o, n), "derived psk", z(Yf)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var Xf = {
+var Zf = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -7415,86 +7416,86 @@ var Xf = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, Zf = B(Ju, (e) => Xf[e]), Qf = Ru(Yu, fd(Xf)), $f = B(Of, (e) => e.keyPackage), ep = L(kf, (e) => ({ keyPackage: e })), tp = B(gf, (e) => e.leafNode), np = L(bf, (e) => ({ leafNode: e })), rp = B(Xu, (e) => e.removed), ip = L(Zu, (e) => ({ removed: e })), ap = B(Kf, (e) => e.preSharedKeyId), op = L(qf, (e) => ({ preSharedKeyId: e })), sp = V([
+}, Qf = B(Yu, (e) => Zf[e]), $f = zu(Xu, pd(Zf)), ep = B(kf, (e) => e.keyPackage), tp = L(Af, (e) => ({ keyPackage: e })), np = B(_f, (e) => e.leafNode), rp = L(xf, (e) => ({ leafNode: e })), ip = B(Zu, (e) => e.removed), ap = L(Qu, (e) => ({ removed: e })), op = B(qf, (e) => e.preSharedKeyId), sp = L(Jf, (e) => ({ preSharedKeyId: e })), cp = V([
 	H,
-	Nd,
-	_d,
-	W(Td)
+	Pd,
+	vd,
+	W(Ed)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), cp = R([
+]), lp = R([
 	U,
-	Pd,
-	vd,
-	G(Ed)
+	Fd,
+	yd,
+	G(Dd)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), lp = B(H, (e) => e.kemOutput), up = L(U, (e) => ({ kemOutput: e })), dp = B(W(Td), (e) => e.extensions), fp = L(G(Ed), (e) => ({ extensions: e })), pp = V([Zf, $f], (e) => [e.proposalType, e.add]), mp = V([Zf, tp], (e) => [e.proposalType, e.update]), hp = V([Zf, rp], (e) => [e.proposalType, e.remove]), gp = V([Zf, ap], (e) => [e.proposalType, e.psk]), _p = V([Zf, sp], (e) => [e.proposalType, e.reinit]), vp = V([Zf, lp], (e) => [e.proposalType, e.externalInit]), yp = V([Zf, dp], (e) => [e.proposalType, e.groupContextExtensions]), bp = V([Ju, H], (e) => [e.proposalType, e.proposalData]), xp = (e) => {
+})), up = B(H, (e) => e.kemOutput), dp = L(U, (e) => ({ kemOutput: e })), fp = B(W(Ed), (e) => e.extensions), pp = L(G(Dd), (e) => ({ extensions: e })), mp = V([Qf, ep], (e) => [e.proposalType, e.add]), hp = V([Qf, np], (e) => [e.proposalType, e.update]), gp = V([Qf, ip], (e) => [e.proposalType, e.remove]), _p = V([Qf, op], (e) => [e.proposalType, e.psk]), vp = V([Qf, cp], (e) => [e.proposalType, e.reinit]), yp = V([Qf, up], (e) => [e.proposalType, e.externalInit]), bp = V([Qf, fp], (e) => [e.proposalType, e.groupContextExtensions]), xp = V([Yu, H], (e) => [e.proposalType, e.proposalData]), Sp = (e) => {
 	switch (e.proposalType) {
-		case "add": return pp(e);
-		case "update": return mp(e);
-		case "remove": return hp(e);
-		case "psk": return gp(e);
-		case "reinit": return _p(e);
-		case "external_init": return vp(e);
-		case "group_context_extensions": return yp(e);
-		default: return bp(e);
+		case "add": return mp(e);
+		case "update": return hp(e);
+		case "remove": return gp(e);
+		case "psk": return _p(e);
+		case "reinit": return vp(e);
+		case "external_init": return yp(e);
+		case "group_context_extensions": return bp(e);
+		default: return xp(e);
 	}
-}, Sp = L(ep, (e) => ({
+}, Cp = L(tp, (e) => ({
 	proposalType: "add",
 	add: e
-})), Cp = L(np, (e) => ({
+})), wp = L(rp, (e) => ({
 	proposalType: "update",
 	update: e
-})), wp = L(ip, (e) => ({
+})), Tp = L(ap, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Tp = L(op, (e) => ({
+})), Ep = L(sp, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Ep = L(cp, (e) => ({
+})), Dp = L(lp, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), Dp = L(up, (e) => ({
+})), Op = L(dp, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), Op = L(fp, (e) => ({
+})), kp = L(pp, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function kp(e) {
+function Ap(e) {
 	return L(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var Ap = Bu(zu(Qf, (e) => {
+var jp = Vu(Bu($f, (e) => {
 	switch (e) {
-		case "add": return Sp;
-		case "update": return Cp;
-		case "remove": return wp;
-		case "psk": return Tp;
-		case "reinit": return Ep;
-		case "external_init": return Dp;
-		case "group_context_extensions": return Op;
+		case "add": return Cp;
+		case "update": return wp;
+		case "remove": return Tp;
+		case "psk": return Ep;
+		case "reinit": return Dp;
+		case "external_init": return Op;
+		case "group_context_extensions": return kp;
 	}
-}), zu(Yu, (e) => kp(e))), jp = {
+}), Bu(Xu, (e) => Ap(e))), Mp = {
 	proposal: 1,
 	reference: 2
-}, Mp = B(Ku, (e) => jp[e]), Np = Ru(qu, fd(jp)), Pp = V([Mp, xp], (e) => [e.proposalOrRefType, e.proposal]), Fp = V([Mp, H], (e) => [e.proposalOrRefType, e.reference]), Ip = (e) => {
+}, Np = B(qu, (e) => Mp[e]), Pp = zu(Ju, pd(Mp)), Fp = V([Np, Sp], (e) => [e.proposalOrRefType, e.proposal]), Ip = V([Np, H], (e) => [e.proposalOrRefType, e.reference]), Lp = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return Pp(e);
-		case "reference": return Fp(e);
+		case "proposal": return Fp(e);
+		case "reference": return Ip(e);
 	}
-}, Lp = zu(Np, (e) => {
+}, Rp = Bu(Pp, (e) => {
 	switch (e) {
-		case "proposal": return L(Ap, (t) => ({
+		case "proposal": return L(jp, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -7505,21 +7506,21 @@ var Ap = Bu(zu(Qf, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function Rp(e, t, n, r, i) {
-	return i.seal(e, r, z(Wu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function zp(e, t, n, r, i) {
+	return i.seal(e, r, z(Gu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function zp(e, t, n, r, i, a) {
-	return a.open(e, r, i, z(Wu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function Bp(e, t, n, r, i, a) {
+	return a.open(e, r, i, z(Gu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var Bp = V([
-	Nd,
-	_d,
+var Vp = V([
+	Pd,
+	vd,
 	H,
-	Qu,
+	$u,
 	H,
 	H,
-	W(Td)
+	W(Ed)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -7528,14 +7529,14 @@ var Bp = V([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), Vp = R([
-	Pd,
-	vd,
+]), Hp = R([
+	Fd,
+	yd,
 	U,
-	$u,
+	ed,
 	U,
 	U,
-	G(Ed)
+	G(Dd)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -7545,29 +7546,29 @@ var Bp = V([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function Hp(e, t, n, r) {
-	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return Pf(await n.extract(t, i), "epoch", z(Bp)(e), n.size, n);
-}
 async function Up(e, t, n, r) {
-	return Pf(await r.extract(t, n), "joiner", z(Bp)(e), r.size, r);
+	let i = r === void 0 ? new Uint8Array(n.size) : r;
+	return Ff(await n.extract(t, i), "epoch", z(Vp)(e), n.size, n);
+}
+async function Wp(e, t, n, r) {
+	return Ff(await r.extract(t, n), "joiner", z(Vp)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var Wp = {
+var Gp = {
 	leaf: 1,
 	parent: 2
-}, Gp = B(Ku, (e) => Wp[e]), Kp = Ru(qu, fd(Wp)), qp = V([
+}, Kp = B(qu, (e) => Gp[e]), qp = zu(Ju, pd(Gp)), Jp = V([
 	H,
 	H,
-	W(Xu)
+	W(Zu)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), Jp = R([
+]), Yp = R([
 	U,
 	U,
-	G(Zu)
+	G(Qu)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -7580,119 +7581,119 @@ function q(e) {
 function J(e) {
 	return e;
 }
-function Yp(e) {
+function Xp(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function Xp(e) {
+function Zp(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function Zp(e) {
+function Qp(e) {
 	return e % 2 == 0;
 }
 function Y(e) {
 	return q(e * 2);
 }
-function Qp(e) {
+function $p(e) {
 	return J(e / 2);
 }
 function X(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function $p(e) {
+function em(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function em(e) {
-	return q((1 << Yp(e)) - 1);
-}
 function tm(e) {
-	return em($p(e));
+	return q((1 << Xp(e)) - 1);
 }
 function nm(e) {
-	let t = Xp(e);
-	if (t === 0) throw new N("leaf node has no children");
-	return q(e ^ 1 << t - 1);
+	return tm(em(e));
 }
 function rm(e) {
-	let t = Xp(e);
-	if (t === 0) throw new N("leaf node has no children");
+	let t = Zp(e);
+	if (t === 0) throw new P("leaf node has no children");
+	return q(e ^ 1 << t - 1);
+}
+function im(e) {
+	let t = Zp(e);
+	if (t === 0) throw new P("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
-function im(e, t) {
-	if (e === tm(t)) throw new N("root node has no parent");
-	let n = Xp(e), r = e >> n + 1 & 1;
+function am(e, t) {
+	if (e === nm(t)) throw new P("root node has no parent");
+	let n = Zp(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
-function am(e, t) {
-	let n = im(e, t);
-	return e < n ? rm(n) : nm(n);
-}
 function om(e, t) {
-	let n = tm(t);
-	if (e === n) return [];
-	let r = [];
-	for (; e !== n;) e = im(e, t), r.push(e);
-	return r;
+	let n = am(e, t);
+	return e < n ? im(n) : rm(n);
 }
 function sm(e, t) {
-	if (e === tm(t)) return [];
-	let n = om(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => am(e, t));
+	let n = nm(t);
+	if (e === n) return [];
+	let r = [];
+	for (; e !== n;) e = am(e, t), r.push(e);
+	return r;
 }
-function cm(e, t, n) {
-	return om(e, X(n)).includes(t);
+function cm(e, t) {
+	if (e === nm(t)) return [];
+	let n = sm(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => om(e, t));
+}
+function lm(e, t, n) {
+	return sm(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var lm = (e) => {
+var um = (e) => {
 	switch (e.nodeType) {
-		case "parent": return V([Gp, qp], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return V([Gp, gf], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return V([Kp, Jp], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return V([Kp, _f], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, um = zu(Kp, (e) => {
+}, dm = Bu(qp, (e) => {
 	switch (e) {
-		case "parent": return L(Jp, (t) => ({
+		case "parent": return L(Yp, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return L(_f, (t) => ({
+		case "leaf": return L(vf, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function dm(e) {
+function fm(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function fm(e) {
-	if (e[e.length - 1] === void 0) throw new N("The last node in the ratchet tree must be non-blank.");
-	let t = pm(e.length), n = e.slice();
+function pm(e) {
+	if (e[e.length - 1] === void 0) throw new P("The last node in the ratchet tree must be non-blank.");
+	let t = mm(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function pm(e) {
+function mm(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function mm(e) {
+function hm(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var hm = B(W(ud(lm)), mm), gm = L(G(dd(um)), fm);
-function _m(e) {
-	let t = e.findIndex((e, t) => e === void 0 && Zp(q(t)));
+var gm = B(W(dd(um)), hm), _m = L(G(fd(dm)), pm);
+function vm(e) {
+	let t = e.findIndex((e, t) => e === void 0 && Qp(q(t)));
 	if (!(t < 0)) return q(t);
 }
-function vm(e, t) {
+function ym(e, t) {
 	let n = q(e.length + 1);
 	return [[
 		...e,
@@ -7704,10 +7705,10 @@ function vm(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function ym(e, t) {
-	let n = _m(e);
-	if (n === void 0) return vm(e, t);
-	let r = Qp(n), i = om(n, X(e.length)), a = e.slice();
+function bm(e, t) {
+	let n = vm(e);
+	if (n === void 0) return ym(e, t);
+	let r = $p(n), i = sm(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -7726,53 +7727,53 @@ function ym(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function bm(e, t, n) {
-	let r = Y(n), i = om(r, X(e.length)), a = e.slice();
+function xm(e, t, n) {
+	let r = Y(n), i = sm(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function xm(e, t) {
-	let n = Y(t), r = om(n, X(e.length)), i = e.slice();
+function Sm(e, t) {
+	let n = Y(t), r = sm(n, X(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Sm(i);
+	return i[n] = void 0, Cm(i);
 }
-function Sm(e) {
-	return fm(mm(e));
-}
-function Cm(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (Zp(t)) return [];
-		let n = nm(t), r = rm(t), i = Cm(e, n), a = Cm(e, r);
-		return [...i, ...a];
-	}
-	return Zp(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+function Cm(e) {
+	return pm(hm(e));
 }
 function wm(e, t) {
-	let n = Y(e), r = Qp(q(t.length)), i = sm(n, r);
-	return om(n, r).filter((e, n) => Cm(t, i[n]).length !== 0);
+	let n = e[t];
+	if (n === void 0) {
+		if (Qp(t)) return [];
+		let n = rm(t), r = im(t), i = wm(e, n), a = wm(e, r);
+		return [...i, ...a];
+	}
+	return Qp(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
 }
 function Tm(e, t) {
-	let n = Y(e), r = X(t.length), i = sm(n, r);
-	return om(n, r).reduce((e, n, r) => {
-		let a = Cm(t, i[r]);
+	let n = Y(e), r = $p(q(t.length)), i = cm(n, r);
+	return sm(n, r).filter((e, n) => wm(t, i[n]).length !== 0);
+}
+function Em(e, t) {
+	let n = Y(e), r = X(t.length), i = cm(n, r);
+	return sm(n, r).reduce((e, n, r) => {
+		let a = wm(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function Em(e, t) {
+function Dm(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = q(t);
-		Zp(e) && r(Qp(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		Qp(e) && r($p(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -7780,54 +7781,54 @@ function Em(e, t) {
 			}
 		});
 	}
-	return Sm(n);
+	return Cm(n);
 }
-function Dm(e, t, n) {
-	let r = tm(X(e.length)), i = Y(t);
+function Om(e, t, n) {
+	let r = nm(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = im(i, X(e.length));
+		i = am(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new N("Expected parent node");
+			if (t.nodeType === "leaf") throw new P("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
 	}
 }
-function Om(e, t) {
-	return Dm(e, Qp(t), (e, t) => e)?.[0] ?? tm(X(e.length));
-}
 function km(e, t) {
+	return Om(e, $p(t), (e, t) => e)?.[0] ?? nm(X(e.length));
+}
+function Am(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (Zp(q(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new N("Found parent node in leaf node position");
-			return Sd(z(gf)(e.leaf), z(gf)(t));
+		if (Qp(q(n)) && e !== void 0) {
+			if (e.nodeType === "parent") throw new P("Found parent node in leaf node position");
+			return Cd(z(_f)(e.leaf), z(_f)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : Qp(q(n));
+	return n === -1 ? void 0 : $p(q(n));
 }
-function Am(e, t) {
+function jm(e, t) {
 	let n = e[Y(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new M("Unable to find leafnode for leafIndex");
+	if (n === void 0 || n.nodeType === "parent") throw new N("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var jm = V([
-	Gp,
-	Xu,
-	ud(gf)
+var Mm = V([
+	Kp,
+	Zu,
+	dd(_f)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), Mm = R([Zu, dd(_f)], (e, t) => ({
+]), Nm = R([Qu, fd(vf)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), Nm = V([
-	Gp,
-	ud(qp),
+})), Pm = V([
+	Kp,
+	dd(Jp),
 	H,
 	H
 ], (e) => [
@@ -7835,8 +7836,8 @@ var jm = V([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), Pm = R([
-	dd(Jp),
+]), Fm = R([
+	fd(Yp),
 	U,
 	U
 ], (e, t, n) => ({
@@ -7845,40 +7846,40 @@ var jm = V([
 	leftHash: t,
 	rightHash: n
 }));
-zu(Kp, (e) => {
+Bu(qp, (e) => {
 	switch (e) {
-		case "leaf": return Mm;
-		case "parent": return Pm;
+		case "leaf": return Nm;
+		case "parent": return Fm;
 	}
 });
-async function Fm(e, t) {
-	return Rm(e, em(e.length), t);
+async function Im(e, t) {
+	return zm(e, tm(e.length), t);
 }
-var Im = [];
-async function Lm(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = Im[e];
+var Lm = [];
+async function Rm(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = Lm[e];
 	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
 	let o = await r.digest(z(t)(n));
-	return Im[e] = {
+	return Lm[e] = {
 		inputs: i,
 		hash: o
 	}, o;
 }
-async function Rm(e, t, n) {
-	if (Zp(t)) {
+async function zm(e, t, n) {
+	if (Qp(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new N("Somehow found parent node in leaf position");
-		return await Lm(t, jm, {
+		if (r?.nodeType === "parent") throw new P("Somehow found parent node in leaf position");
+		return await Rm(t, Mm, {
 			nodeType: "leaf",
-			leafIndex: Qp(t),
+			leafIndex: $p(t),
 			leafNode: r?.leaf
 		}, n);
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new N("Somehow found leaf node in parent position");
-		let i = await Rm(e, nm(t), n), a = await Rm(e, rm(t), n);
-		return await Lm(t, Nm, {
+		if (r?.nodeType === "leaf") throw new P("Somehow found leaf node in parent position");
+		let i = await zm(e, rm(t), n), a = await zm(e, im(t), n);
+		return await Rm(t, Pm, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
@@ -7887,7 +7888,7 @@ async function Rm(e, t, n) {
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var zm = V([
+var Bm = V([
 	H,
 	H,
 	H
@@ -7896,26 +7897,26 @@ var zm = V([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function Bm(e, t) {
+function Vm(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function Vm(e, t) {
+async function Hm(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || Bm(n, await Hm(e, t));
+	return n.length === 0 || Vm(n, await Um(e, t));
 }
-function Hm(e, t) {
+function Um(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = q(i);
-		if (!Zp(a) || r === void 0 || Um(r) === void 0) return n;
-		let o = { ...await n }, s = tm(X(e.length));
+		if (!Qp(a) || r === void 0 || Wm(r) === void 0) return n;
+		let o = { ...await n }, s = nm(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await Wm(e, a, t);
-			if (i === void 0) throw new N("Reached root before completing parent hash coeverage");
-			let s = Um(n);
-			if (s !== void 0 && Sd(r, s)) {
+			let [r, i] = await Gm(e, a, t);
+			if (i === void 0) throw new P("Reached root before completing parent hash coeverage");
+			let s = Wm(n);
+			if (s !== void 0 && Cd(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -7927,41 +7928,41 @@ function Hm(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function Um(e) {
+function Wm(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function Wm(e, t, n) {
-	let r = tm(X(e.length));
+async function Gm(e, t, n) {
+	let r = nm(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = Om(e, t), a = e[i];
+	let i = km(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? rm(i) : nm(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new N("Expected non-blank parent Node");
-	let s = await Rm(a.parent.unmergedLeaves.length === 0 ? e : Em(e, a.parent.unmergedLeaves), o, n), c = {
+	let o = t < i ? im(i) : rm(i);
+	if (a === void 0 || a.nodeType === "leaf") throw new P("Expected non-blank parent Node");
+	let s = await zm(a.parent.unmergedLeaves.length === 0 ? e : Dm(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(z(zm)(c)), i];
+	return [await n.digest(z(Bm)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var Gm = V([H, H], (e) => [e.kemOutput, e.ciphertext]), Km = R([U, U], (e, t) => ({
+var Km = V([H, H], (e) => [e.kemOutput, e.ciphertext]), qm = R([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), qm = V([H, W(Gm)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Jm = R([U, G(Km)], (e, t) => ({
+})), Jm = V([H, W(Km)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Ym = R([U, G(qm)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), Ym = V([gf, W(qm)], (e) => [e.leafNode, e.nodes]), Xm = R([yf, G(Jm)], (e, t) => ({
+})), Xm = V([_f, W(Jm)], (e) => [e.leafNode, e.nodes]), Zm = R([bf, G(Ym)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function Zm(e, t, n, r, i, a = []) {
+async function Qm(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new N("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Tm(t, e), d = e.slice();
-	th(d, t);
-	let [f, p] = await eh(u, s, t, d, i, new Set(a)), m = await $m(u, p, i), h = await Wm(m, Y(t), i.hash), g = await Sf({
+	if (o === void 0 || o.nodeType === "parent") throw new P("Expected non-blank leaf node");
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Em(t, e), d = e.slice();
+	nh(d, t);
+	let [f, p] = await th(u, s, t, d, i, new Set(a)), m = await eh(u, p, i), h = await Gm(m, Y(t), i.hash), g = await Cf({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -7976,7 +7977,7 @@ async function Zm(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await Fm(m, i.hash), ee = {
+	let _ = await Im(m, i.hash), ee = {
 		...n,
 		treeHash: _,
 		epoch: n.epoch + 1n
@@ -7985,17 +7986,17 @@ async function Zm(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(te.map(Qm(e, m, ee, i)))
+			nodes: await Promise.all(te.map($m(e, m, ee, i)))
 		},
 		te,
 		l.privateKey
 	];
 }
-function Qm(e, t, n, r) {
+function $m(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: dm(t[i.nodeIndex]),
+		hpkePublicKey: fm(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await Rp(await r.hpke.importPublicKey(dm(e[t])), "UpdatePathNode", z(Bp)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await zp(await r.hpke.importPublicKey(fm(e[t])), "UpdatePathNode", z(Vp)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -8003,10 +8004,10 @@ function Qm(e, t, n, r) {
 		}))
 	});
 }
-async function $m(e, t, n) {
+async function eh(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await Wm(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new N("Expected non-blank parent node");
+		let { nodeIndex: i } = e[r], a = await Gm(t, i, n.hash), o = t[i];
+		if (o === void 0 || o.nodeType === "leaf") throw new P("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -8017,7 +8018,7 @@ async function $m(e, t, n) {
 	}
 	return t;
 }
-async function eh(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function th(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -8038,27 +8039,27 @@ async function eh(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function th(e, t) {
-	for (let n of om(Y(t), X(e.length))) e[n] = void 0;
+function nh(e, t) {
+	for (let n of sm(Y(t), X(e.length))) e[n] = void 0;
 }
-async function nh(e, t, n, r, i = !1) {
+async function rh(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new N("Leaf node not defined or is parent");
-		if (Sd(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new M("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (r === void 0 || r.nodeType === "parent") throw new P("Leaf node not defined or is parent");
+		if (Cd(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new N("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && Sd(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new M("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && Cd(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new N("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = wm(t, e).reverse();
-	th(a, t);
+	let o = Tm(t, e).reverse();
+	nh(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new M("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new N("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await Wm(a, t, r);
+		let n = await Gm(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -8068,56 +8069,56 @@ async function nh(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!Sd((await Wm(a, Y(t), r))[0], n.leafNode.parentHash)) throw new M("Parent hash did not match the UpdatePath");
+	if (!Cd((await Gm(a, Y(t), r))[0], n.leafNode.parentHash)) throw new N("Parent hash did not match the UpdatePath");
 	return a;
 }
-function rh(e, t, n) {
-	let r = Tm(n, e);
-	for (let { nodeIndex: n } of r) if (cm(Y(t), n, e.length)) return n;
-	throw new M("Could not find common ancestor");
+function ih(e, t, n) {
+	let r = Em(n, e);
+	for (let { nodeIndex: n } of r) if (lm(Y(t), n, e.length)) return n;
+	throw new N("Could not find common ancestor");
 }
-function ih(e, t, n, r) {
-	let i = Tm(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (cm(Y(t), a, e.length)) return {
+function ah(e, t, n, r) {
+	let i = Em(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (lm(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new M("Could not find common ancestor");
+	throw new N("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var ah = V([W(Ip), ud(Ym)], (e) => [e.proposals, e.path]), oh = R([G(Lp), dd(Xm)], (e, t) => ({
+var oh = V([W(Lp), dd(Xm)], (e) => [e.proposals, e.path]), sh = R([G(Rp), fd(Zm)], (e, t) => ({
 	proposals: e,
 	path: t
-})), sh = {
+})), ch = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, ch = B(Ku, (e) => sh[e]), lh = Ru(qu, fd(sh)), uh = {
+}, lh = B(qu, (e) => ch[e]), uh = zu(Ju, pd(ch)), dh = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, dh = (e) => B(Ju, (e) => uh[e])(e), fh = Ru(Yu, fd(uh)), ph = {
+}, fh = (e) => B(Yu, (e) => dh[e])(e), ph = zu(Xu, pd(dh)), mh = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, mh = B(Ku, (e) => ph[e]), hh = Ru(qu, fd(ph)), gh = (e) => {
+}, hh = B(qu, (e) => mh[e]), gh = zu(Ju, pd(mh)), _h = (e) => {
 	switch (e.senderType) {
-		case "member": return V([mh, Xu], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return V([mh, Xu], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return V([hh, Zu], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return V([hh, Zu], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return mh(e.senderType);
+		case "new_member_commit": return hh(e.senderType);
 	}
-}, _h = zu(hh, (e) => {
+}, vh = Bu(gh, (e) => {
 	switch (e) {
-		case "member": return L(Zu, (t) => ({
+		case "member": return L(Qu, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return L(Zu, (t) => ({
+		case "external": return L(Qu, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -8125,32 +8126,32 @@ var ah = V([W(Ip), ud(Ym)], (e) => [e.proposals, e.path]), oh = R([G(Lp), dd(Xm)
 		case "new_member_commit": return L(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function vh(e) {
+function yh(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var yh = V([ch, H], (e) => [e.contentType, e.applicationData]), bh = V([ch, xp], (e) => [e.contentType, e.proposal]), xh = V([ch, ah], (e) => [e.contentType, e.commit]), Sh = (e) => {
+var bh = V([lh, H], (e) => [e.contentType, e.applicationData]), xh = V([lh, Sp], (e) => [e.contentType, e.proposal]), Sh = V([lh, oh], (e) => [e.contentType, e.commit]), Ch = (e) => {
 	switch (e.contentType) {
-		case "application": return yh(e);
-		case "proposal": return bh(e);
-		case "commit": return xh(e);
+		case "application": return bh(e);
+		case "proposal": return xh(e);
+		case "commit": return Sh(e);
 	}
-}, Ch = L(U, (e) => ({
+}, wh = L(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), wh = L(Ap, (e) => ({
+})), Th = L(jp, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), Th = L(oh, (e) => ({
+})), Eh = L(sh, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Eh = zu(lh, (e) => {
+})), Dh = Bu(uh, (e) => {
 	switch (e) {
-		case "application": return Ch;
-		case "proposal": return wh;
-		case "commit": return Th;
+		case "application": return wh;
+		case "proposal": return Th;
+		case "commit": return Eh;
 	}
 });
-function Dh(e, t, n) {
+function Oh(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -8159,40 +8160,40 @@ function Dh(e, t, n) {
 		context: n
 	};
 }
-var Oh = V([
+var kh = V([
 	H,
-	Qu,
-	gh,
+	$u,
+	_h,
 	H,
-	Sh
+	Ch
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), kh = R([
+]), Ah = R([
 	U,
-	$u,
-	_h,
+	ed,
+	vh,
 	U,
-	Eh
+	Dh
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), Ah = V([
-	Nd,
-	dh,
-	Oh,
+})), jh = V([
+	Pd,
+	fh,
+	kh,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return Bp(e.context);
+			case "new_member_commit": return Vp(e.context);
 			case "external":
-			case "new_member_proposal": return Gu;
+			case "new_member_proposal": return Ku;
 		}
 	}
 ], (e) => [
@@ -8200,19 +8201,19 @@ var Oh = V([
 	e.wireformat,
 	e.content,
 	e
-]), jh = (e) => {
+]), Mh = (e) => {
 	switch (e.contentType) {
-		case "commit": return Mh(e);
+		case "commit": return Nh(e);
 		case "application":
-		case "proposal": return Gu;
+		case "proposal": return Ku;
 	}
-}, Mh = B(H, (e) => e.confirmationTag), Nh = V([H, jh], (e) => [e.signature, e]), Ph = L(U, (e) => ({
+}, Nh = B(H, (e) => e.confirmationTag), Ph = V([H, Mh], (e) => [e.signature, e]), Fh = L(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function Fh(e) {
+function Ih(e) {
 	switch (e) {
-		case "commit": return R([U, Ph], (e, t) => ({
+		case "commit": return R([U, Fh], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -8223,19 +8224,19 @@ function Fh(e) {
 		}));
 	}
 }
-async function Ih(e, t, n, r, i, a) {
-	return jd(e, "FramedContentTBS", z(Ah)(Dh(n, t, i)), r.signature, a);
-}
-function Lh(e, t, n) {
-	return Ad(e, "FramedContentTBS", z(Ah)(t), n);
+async function Lh(e, t, n, r, i, a) {
+	return Md(e, "FramedContentTBS", z(jh)(Oh(n, t, i)), r.signature, a);
 }
 function Rh(e, t, n) {
+	return jd(e, "FramedContentTBS", z(jh)(t), n);
+}
+function zh(e, t, n) {
 	return n.mac(e, t);
 }
-function zh(e, t, n, r) {
+function Bh(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function Bh(e, t, n, r, i, a, o) {
+async function Vh(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -8249,94 +8250,94 @@ async function Bh(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await Lh(a, s, o);
+	}, c = await Rh(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var Vh = V([
-	dh,
-	Oh,
-	Nh
+var Hh = V([
+	fh,
+	kh,
+	Ph
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-zu(kh, (e) => L(Fh(e.contentType), (t) => ({
+Bu(Ah, (e) => L(Ih(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var Hh = V([Ah, Nh], (e) => [e.contentTbs, e.auth]);
-function Uh(e, t, n) {
-	return n.mac(e, z(Hh)(t));
+var Uh = V([jh, Ph], (e) => [e.contentTbs, e.auth]);
+function Wh(e, t, n) {
+	return n.mac(e, z(Uh)(t));
 }
-function Wh(e, t, n, r) {
-	return r.verifyMac(e, n, z(Hh)(t));
+function Gh(e, t, n, r) {
+	return r.verifyMac(e, n, z(Uh)(t));
 }
-function Gh(e, t) {
-	return cd("MLS 1.0 Proposal Reference", z(Vh)(e), t);
+function Kh(e, t) {
+	return ld("MLS 1.0 Proposal Reference", z(Hh)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var Kh = V([
-	Bp,
-	W(Td),
+var qh = V([
+	Vp,
+	W(Ed),
 	H,
-	Xu
+	Zu
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), qh = R([
-	Vp,
-	G(Ed),
+]), Jh = R([
+	Hp,
+	G(Dd),
 	U,
-	Zu
+	Qu
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), Jh = V([Kh, H], (e) => [e, e.signature]), Yh = R([qh, U], (e, t) => ({
+})), Yh = V([qh, H], (e) => [e, e.signature]), Xh = R([Jh, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function Xh(e) {
+function Zh(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = gm(t.extensionData, 0);
+		let e = _m(t.extensionData, 0);
 		if (e === void 0) throw new ho("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Zh(e, t, n) {
-	let r = await Ad(t, "GroupInfoTBS", z(Kh)(e), n);
+async function Qh(e, t, n) {
+	let r = await jd(t, "GroupInfoTBS", z(qh)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Qh(e, t, n) {
-	return jd(t, "GroupInfoTBS", z(Kh)(e), e.signature, n);
+function $h(e, t, n) {
+	return Md(t, "GroupInfoTBS", z(qh)(e), e.signature, n);
 }
-async function $h(e, t, n, r) {
-	let i = await K(await Hp(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function eg(e, t, n, r) {
+	let i = await K(await Up(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function eg(e, t, n) {
+async function tg(e, t, n) {
 	return K(await n.extract(e, t), "welcome", n);
 }
-async function tg(e, t, n, r, i) {
-	return Pf(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function ng(e, t, n, r, i) {
+	return Ff(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function ng(e, t, n, r) {
-	let i = await Hp(n, e, r, t), a = await K(i, "encryption", r);
-	return [await rg(i, r), a];
+async function rg(e, t, n, r) {
+	let i = await Up(n, e, r, t), a = await K(i, "encryption", r);
+	return [await ig(i, r), a];
 }
-async function rg(e, t) {
+async function ig(e, t) {
 	return {
 		initSecret: await K(e, "init", t),
 		senderDataSecret: await K(e, "sender data", t),
@@ -8348,8 +8349,8 @@ async function rg(e, t) {
 		epochAuthenticator: await K(e, "authentication", t)
 	};
 }
-async function ig(e, t, n, r, i) {
-	let a = await Up(n, e, t, i), o = await eg(a, r, i), [s, c] = await ng(a, r, n, i);
+async function ag(e, t, n, r, i) {
+	let a = await Wp(n, e, t, i), o = await tg(a, r, i), [s, c] = await rg(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -8358,27 +8359,27 @@ async function ig(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var ag = V([
+var og = V([
 	H,
-	Xu,
-	id(Xu, H)
+	Zu,
+	ad(Zu, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), og = R([
+]), sg = R([
 	U,
-	Zu,
-	ad(Zu, U)
+	Qu,
+	od(Qu, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), sg = V([ag, ag], (e) => [e.handshake, e.application]), cg = R([og, og], (e, t) => ({
+})), cg = V([og, og], (e) => [e.handshake, e.application]), lg = R([sg, sg], (e, t) => ({
 	handshake: e,
 	application: t
-})), lg = W(sg), ug = G(cg);
-function dg(e) {
+})), ug = W(cg), dg = G(lg);
+function fg(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -8387,121 +8388,121 @@ function dg(e) {
 	}
 	return t;
 }
-async function fg(e, t, n) {
+async function pg(e, t, n) {
 	return await Promise.all([].map(async (e) => {
-		let t = await pg(e, "application", n);
+		let t = await mg(e, "application", n);
 		return {
-			handshake: await pg(e, "handshake", n),
+			handshake: await mg(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function pg(e, t, n) {
+async function mg(e, t, n) {
 	return {
-		secret: await Pf(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await Ff(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var mg = V([
-	dh,
-	Oh,
+var hg = V([
+	fh,
+	kh,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function hg(e, t, n) {
-	let [r, i] = mg(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function gg(e, t, n) {
+	let [r, i] = hg(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function gg(e, t, n) {
+function _g(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var _g = V([
+var vg = V([
 	H,
-	ud(H),
-	W(Kf)
+	dd(H),
+	W(qf)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), vg = R([
+]), yg = R([
 	U,
-	dd(U),
-	G(qf)
+	fd(U),
+	G(Jf)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), yg = V([H, Gm], (e) => [e.newMember, e.encryptedGroupSecrets]), bg = R([U, Km], (e, t) => ({
+})), bg = V([H, Km], (e) => [e.newMember, e.encryptedGroupSecrets]), xg = R([U, qm], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), xg = V([
-	_d,
-	W(yg),
+})), Sg = V([
+	vd,
+	W(bg),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), Sg = R([
-	vd,
-	G(bg),
+]), Cg = R([
+	yd,
+	G(xg),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function Cg(e, t) {
-	return Pf(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
-}
 function wg(e, t) {
-	return Pf(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+	return Ff(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-async function Tg(e, t, n) {
-	let r = await wg(t, n), i = await Cg(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, z(Jh)(e));
+function Tg(e, t) {
+	return Ff(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function Eg(e, t, n, r) {
-	let i = await eg(t, n, r.kdf), a = await wg(i, r), o = await Cg(i, r);
-	return Yh(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function Eg(e, t, n) {
+	let r = await Tg(t, n), i = await wg(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, z(Yh)(e));
 }
-function Dg(e, t, n, r) {
-	return Rp(e, "Welcome", t, z(_g)(n), r);
+async function Dg(e, t, n, r) {
+	let i = await tg(t, n, r.kdf), a = await Tg(i, r), o = await wg(i, r);
+	return Xh(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-async function Og(e, t, n, r) {
-	let i = n.secrets.find((e) => Sd(e.newMember, t));
-	if (i === void 0) throw new M("No matching secret found");
-	return vg(await zp(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+function Og(e, t, n, r) {
+	return zp(e, "Welcome", t, z(vg)(n), r);
+}
+async function kg(e, t, n, r) {
+	let i = n.secrets.find((e) => Cd(e.newMember, t));
+	if (i === void 0) throw new N("No matching secret found");
+	return yg(await Bp(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function kg(e) {
+function Ag(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function Ag(e, t, n, r) {
-	let i = tm(X(e.length)), a = (await jg(e, t, n, r))[i];
-	if (a === void 0) throw new N("Could not find secret for root");
+async function jg(e, t, n, r) {
+	let i = nm(X(e.length)), a = (await Mg(e, t, n, r))[i];
+	if (a === void 0) throw new P("Could not find secret for root");
 	return K(a, "path", r);
 }
-async function jg(e, t, n, r) {
-	let i = tm(X(e.length)), a = t, o = { [t]: n };
+async function Mg(e, t, n, r) {
+	let i = nm(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = Om(e, a);
+		let t = km(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-id(Xu, H), ad(Zu, U);
-function Mg(e, t) {
+ad(Zu, H), od(Qu, U);
+function Ng(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -8510,7 +8511,7 @@ function Mg(e, t) {
 		}
 	};
 }
-function Ng(e, t) {
+function Pg(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -8519,7 +8520,7 @@ function Ng(e, t) {
 		}
 	};
 }
-async function Pg(e, t, n) {
+async function Fg(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -8530,12 +8531,12 @@ async function Pg(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var Fg = V([xp, ud(Xu)], (e) => [e.proposal, e.senderLeafIndex]), Ig = R([Ap, dd(Zu)], (e, t) => ({
+var Ig = V([Sp, dd(Zu)], (e) => [e.proposal, e.senderLeafIndex]), Lg = R([jp, fd(Qu)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-nd(Fg), rd(Ig);
-function Lg(e, t, n, r) {
+rd(Ig), id(Lg);
+function Rg(e, t, n, r) {
 	let i = ao(e);
 	return {
 		...t,
@@ -8546,28 +8547,28 @@ function Lg(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var Rg = { findPsk(e) {} };
-async function zg(e, t, n, r) {
+var zg = { findPsk(e) {} };
+async function Bg(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new M("Could not find pskId referenced in proposal");
-		return [await Yf(o, i, c, a, e.length, n), [...s, i]];
+		if (c === void 0) throw new N("Could not find pskId referenced in proposal");
+		return [await Xf(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Bg(e, t, n) {
+function Vg(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Vg = R([
-	G(Yu),
-	G(Yu),
-	G(Ld)
+var Hg = R([
+	G(Xu),
+	G(Xu),
+	G(Rd)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Hg = {
+})), Ug = {
 	keyRetentionConfig: {
 		retainKeysForGenerations: 10,
 		retainKeysForEpochs: 4,
@@ -8579,10 +8580,10 @@ var Vg = R([
 	},
 	keyPackageEqualityConfig: {
 		compareKeyPackages(e, t) {
-			return Sd(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+			return Cd(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 		},
 		compareKeyPackageToLeafNode(e, t) {
-			return Sd(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+			return Cd(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 		}
 	},
 	paddingConfig: {
@@ -8592,39 +8593,39 @@ var Vg = R([
 	authService: { async validateCredential(e, t) {
 		return !0;
 	} }
-}, Ug = R([U, Kd], (e, t) => ({
+}, Wg = R([U, qd], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-zu(L(U, (e) => new TextDecoder().decode(e)), (e) => {
+Bu(L(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return Hu({ kind: "active" });
-		case "suspendedPendingReinit": return L(cp, (e) => ({
+		case "active": return Uu({ kind: "active" });
+		case "suspendedPendingReinit": return L(lp, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return Hu({ kind: "removedFromGroup" });
-		default: return Uu();
+		case "removedFromGroup": return Uu({ kind: "removedFromGroup" });
+		default: return Wu();
 	}
 });
-var Wg = V([
+var Gg = V([
 	H,
-	lg,
-	hm,
+	ug,
+	gm,
 	H,
-	Bp
+	Vp
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Gg = R([
+]), Kg = R([
 	U,
-	ug,
-	gm,
+	dg,
+	_m,
 	U,
-	Vp
+	Hp
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -8632,12 +8633,12 @@ var Wg = V([
 	senderDataSecret: r,
 	groupContext: i
 }));
-od(Wg), sd(Gg), od(Wg);
-function Kg(e) {
+sd(Gg), cd(Kg), sd(Gg);
+function qg(e) {
 	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new go("Cannot send messages while Group is suspended pending reinit");
 	if (e.groupActiveState.kind === "removedFromGroup") throw new go("Cannot send messages after being removed from group");
 }
-var qg = {
+var Jg = {
 	add: [],
 	update: [],
 	remove: [],
@@ -8646,140 +8647,140 @@ var qg = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Jg(e) {
+function Yg(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Yg(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new M("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new M("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new M("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new M("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Qp(q(i)))))) return new M("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Dd(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new M("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => Sd(z(Kf)(t.proposal.psk.preSharedKeyId), z(Kf)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new M("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new M("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Jg(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+async function Xg(e, t, n, r, i, a) {
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new N("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new N("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new N("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new N("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== $p(q(i)))))) return new N("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Od(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new N("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => Cd(z(qf)(t.proposal.psk.preSharedKeyId), z(qf)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new N("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new N("Commit cannot contain multiple GroupContextExtensions proposals");
+	let o = Yg(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Vg(s.extensionData, 0);
+		let t = Hg(s.extensionData, 0);
 		if (t === void 0) return new ho("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Zg(t[0], e.leaf.capabilities))) return new M("Not all members support required capabilities");
-		if (!e.add.every((e) => Zg(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new M("Commit contains add proposals of member without required capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Qg(t[0], e.leaf.capabilities))) return new N("Not all members support required capabilities");
+		if (!e.add.every((e) => Qg(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new N("Commit contains add proposals of member without required capabilities");
 	}
-	return await Xg(o, i);
+	return await Zg(o, i);
 }
-async function Xg(e, t) {
+async function Zg(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Ug(e.extensionData, 0);
+		let n = Wg(e.extensionData, 0);
 		if (n === void 0) return new ho("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new M("Could not validate external credential");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new N("Could not validate external credential");
 	}
 }
-function Zg(e, t) {
+function Qg(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Qg(e, t, n, r, i, a) {
+async function $g(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!Zp(u)) return new M("Received Ratchet Tree is not structurally sound");
+			if (!Qp(u)) return new N("Received Ratchet Tree is not structurally sound");
 			let e = ao(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new M("hpke keys not unique");
+			if (o.has(e)) return new N("hpke keys not unique");
 			o.add(e);
 			let i = ao(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new M("signature keys not unique");
+			if (s.has(i)) return new N("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await n_(l.leaf, t, !1, n, r, a.signature) : await $g(l.leaf, Qp(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await r_(l.leaf, t, !1, n, r, a.signature) : await e_(l.leaf, $p(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (Zp(u)) return new M("Received Ratchet Tree is not structurally sound");
+			if (Qp(u)) return new N("Received Ratchet Tree is not structurally sound");
 			let t = ao(l.parent.hpkePublicKey);
-			if (o.has(t)) return new M("hpke keys not unique");
+			if (o.has(t)) return new N("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = om(Y(n), X(e.length));
-				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new M("Unmerged leaf did not represent a non-blank descendant leaf node");
+				let n = J(t), r = sm(Y(n), X(e.length));
+				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new N("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new N("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new M("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new P("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new N("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new M("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new N("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await Vm(e, a.hash)) return new _o("Unable to verify parent hash");
-	if (!Sd(i, await Fm(e, a.hash))) return new M("Unable to verify tree hash");
+	if (!await Hm(e, a.hash)) return new _o("Unable to verify parent hash");
+	if (!Cd(i, await Im(e, a.hash))) return new N("Unable to verify tree hash");
 }
-async function $g(e, t, n, r, i) {
-	if (!await wf(e, n.groupId, t, i)) return new _o("Could not verify leaf node signature");
-	let a = await t_(e, n, r);
+async function e_(e, t, n, r, i) {
+	if (!await Tf(e, n.groupId, t, i)) return new _o("Could not verify leaf node signature");
+	let a = await n_(e, n, r);
 	if (a !== void 0) return a;
 }
-function e_(e) {
+function t_(e) {
 	if (e !== void 0) throw e;
 }
-async function t_(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new M("Could not validate credential");
+async function n_(e, t, n) {
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new N("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Vg(r.extensionData, 0);
+		let t = Hg(r.extensionData, 0);
 		if (t === void 0) return new ho("Could not decode required_capabilities");
-		if (!Zg(t[0], e.capabilities)) return new M("LeafNode does not support required capabilities");
+		if (!Qg(t[0], e.capabilities)) return new N("LeafNode does not support required capabilities");
 	}
-	if (!Dd(e.extensions, e.capabilities)) return new M("LeafNode contains extension not listed in capabilities");
+	if (!Od(e.extensions, e.capabilities)) return new N("LeafNode contains extension not listed in capabilities");
 }
-async function n_(e, t, n, r, i, a) {
-	if (!await Tf(e, a)) return new _o("Could not verify leaf node signature");
+async function r_(e, t, n, r, i, a) {
+	if (!await Ef(e, a)) return new _o("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new M("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new N("Current time not within Lifetime");
 	}
-	let o = await t_(e, t, i);
+	let o = await n_(e, t, i);
 	if (o !== void 0) return o;
 }
-async function r_(e, t, n) {
+async function i_(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new M("LeafNode has credential that is not supported by member of the group");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new N("LeafNode has credential that is not supported by member of the group");
 		let e = ao(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new M("hpke keys not unique");
+		if (r.has(e)) return new N("hpke keys not unique");
 		r.add(e);
 		let s = ao(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== Qp(q(a))) return new M("signature keys not unique");
+		if (i.has(s) && n !== $p(q(a))) return new N("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
 		let e = ao(o.parent.hpkePublicKey);
-		if (r.has(e)) return new M("hpke keys not unique");
+		if (r.has(e)) return new N("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function i_(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new M("Invalid CipherSuite");
-	if (e.version !== t.version) return new M("Invalid mls version");
-	let s = await r_(n, e.leafNode);
+async function a_(e, t, n, r, i, a, o) {
+	if (e.cipherSuite !== t.cipherSuite) return new N("Invalid CipherSuite");
+	if (e.version !== t.version) return new N("Invalid mls version");
+	let s = await i_(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await n_(e.leafNode, t, r, i, a, o);
+	let c = await r_(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await jf(e, o)) return new _o("Invalid keypackage signature");
-	if (Sd(e.initKey, e.leafNode.hpkePublicKey)) return new M("Cannot have identicial init and encryption keys");
+	if (!await Mf(e, o)) return new _o("Invalid keypackage signature");
+	if (Cd(e.initKey, e.leafNode.hpkePublicKey)) return new N("Cannot have identicial init and encryption keys");
 }
-function a_(e, t) {
-	if (t[Y(J(e.removed))] === void 0) return new M("Tried to remove empty leaf node");
+function o_(e, t) {
+	if (t[Y(J(e.removed))] === void 0) return new N("Tried to remove empty leaf node");
 }
-async function o_(e, t, n, r, i, a) {
+async function s_(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
 		let i = e.unappliedProposals[ao(r.reference)];
-		if (i === void 0) throw new M("Could not find proposal with supplied reference");
+		if (i === void 0) throw new N("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -8788,11 +8789,11 @@ async function o_(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, qg), c = new Uint8Array(a.kdf.size);
-	if (s.external_init.length > 0 || s.reinit.length > 0) throw new M("Unsupported proposal");
+	}, Jg), c = new Uint8Array(a.kdf.size);
+	if (s.external_init.length > 0 || s.reinit.length > 0) throw new N("Unsupported proposal");
 	{
-		e_(await Yg(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Jg(s.group_context_extensions), [l, u] = await f_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await zg(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		t_(await Xg(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Yg(s.group_context_extensions), [l, u] = await p_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Bg(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -8808,14 +8809,14 @@ async function o_(e, t, n, r, i, a) {
 		};
 	}
 }
-function s_(e, t) {
+function c_(e, t) {
 	return { findPsk(n) {
 		if (n.psktype === "external") return t[ao(n.pskId)];
-		if (e !== void 0 && Sd(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (e !== void 0 && Cd(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function c_(e, t, n, r, i, a, o) {
-	let s = await hg(await gg(e.confirmedTranscriptHash, a, o), {
+async function l_(e, t, n, r, i, a, o) {
+	let s = await gg(await _g(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -8827,33 +8828,33 @@ async function c_(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function l_(e, t, n, r, i, a, o, s = Hg) {
-	return (await u_(e, t, n, r, i, a, o, s))[0];
+async function u_(e, t, n, r, i, a, o, s = Ug) {
+	return (await d_(e, t, n, r, i, a, o, s))[0];
 }
-async function u_(e, t, n, r, i, a, o, s = Hg) {
-	let c = await Mf(t, i.hash), l = await Og(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+async function d_(e, t, n, r, i, a, o, s = Ug) {
+	let c = await Nf(t, i.hash), l = await kg(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
 	if (l === void 0) throw new ho("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await zg(l.psks, r, i, u), p = await Eg(e, l.joinerSecret, d, i);
+	let u = new Uint8Array(i.kdf.size), [d, f] = await Bg(l.psks, r, i, u), p = await Dg(e, l.joinerSecret, d, i);
 	if (p === void 0) throw new ho("Could not decode group info");
-	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new M("No prior state passed for resumption");
-	if (!Dd(p.groupContext.extensions, t.leafNode.capabilities)) throw new go("client does not support every extension in the GroupContext");
-	let m = Xh(p) ?? a;
+	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new N("No prior state passed for resumption");
+	if (!Od(p.groupContext.extensions, t.leafNode.capabilities)) throw new go("client does not support every extension in the GroupContext");
+	let m = Zh(p) ?? a;
 	if (m === void 0) throw new go("No RatchetTree passed and no ratchet_tree extension");
 	let h = m[Y(J(p.signer))];
-	if (h === void 0) throw new M("Could not find signer leafNode");
-	if (h.nodeType === "parent") throw new M("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new M("Could not validate credential");
-	if (!await Qh(p, h.leaf.signaturePublicKey, i.signature)) throw new _o("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new M("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	e_(await Qg(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let g = km(m, t.leafNode);
-	if (g === void 0) throw new M("Could not find own leaf when processing welcome");
+	if (h === void 0) throw new N("Could not find signer leafNode");
+	if (h.nodeType === "parent") throw new N("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new N("Could not validate credential");
+	if (!await $h(p, h.leaf.signaturePublicKey, i.signature)) throw new _o("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new N("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	t_(await $g(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let g = Am(m, t.leafNode);
+	if (g === void 0) throw new N("Could not find own leaf when processing welcome");
 	let _ = {
 		leafIndex: g,
 		privateKeys: { [Y(g)]: n.hpkePrivateKey }
-	}, ee = rh(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : Mg(await Pg(await jg(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await ng(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await $h(p, l.joinerSecret, d, i)) throw new _o("Could not verify confirmation tag");
-	let y = await fg(X(m.length), v, i.kdf);
+	}, ee = ih(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : Ng(await Fg(await Mg(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await rg(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await eg(p, l.joinerSecret, d, i)) throw new _o("Could not verify confirmation tag");
+	let y = await pg(X(m.length), v, i.kdf);
 	return co(v), co(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: m,
@@ -8868,7 +8869,7 @@ async function u_(e, t, n, r, i, a, o, s = Hg) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function d_(e, t, n, r, i, a = Hg) {
+async function f_(e, t, n, r, i, a = Ug) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -8879,13 +8880,13 @@ async function d_(e, t, n, r, i, a = Hg) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await Fm(o, i.hash),
+		treeHash: await Im(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	e_(await Xg(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await rg(u, i.kdf), f = await Rh(d.confirmationKey, c, i.hash), p = await fg(1, await K(u, "encryption", i.kdf), i.kdf);
+	t_(await Zg(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await ig(u, i.kdf), f = await zh(d.confirmationKey, c, i.hash), p = await pg(1, await K(u, "encryption", i.kdf), i.kdf);
 	return co(u), {
 		ratchetTree: o,
 		keySchedule: d,
@@ -8900,52 +8901,52 @@ async function d_(e, t, n, r, i, a = Hg) {
 		clientConfig: a
 	};
 }
-async function f_(e, t, n, r, i, a, o) {
+async function p_(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new N("No sender index found for update proposal");
-		return e_(await $g(a.update.leafNode, r, n, i, o)), e_(await r_(e, a.update.leafNode, r)), bm(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (e_(a_(n.remove, e)), xm(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		e_(await i_(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = ym(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [Qp(d), s.add.keyPackage]]];
+		if (r === void 0) throw new P("No sender index found for update proposal");
+		return t_(await e_(a.update.leafNode, r, n, i, o)), t_(await i_(e, a.update.leafNode, r)), xm(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (t_(o_(n.remove, e)), Sm(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		t_(await a_(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = bm(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [$p(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function p_(e, t, n, r) {
-	let i = await Gh(t, r);
+async function m_(e, t, n, r) {
+	let i = await Kh(t, r);
 	return {
 		...e,
-		unappliedProposals: Lg(i, e.unappliedProposals, n, vh(t.content.sender))
+		unappliedProposals: Rg(i, e.unappliedProposals, n, yh(t.content.sender))
 	};
 }
-function m_(e) {
-	let t = Bg(e.historicalReceiverData, e.groupContext.epoch, {
+function h_(e) {
+	let t = Vg(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? h_(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? g_(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function h_(e, t) {
+function g_(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...dg(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...fg(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var g_ = (e) => {
+var __ = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Gu;
+		case "new_member_commit": return Ku;
 	}
 };
-function __(e) {
+function v_(e) {
 	switch (e) {
 		case "member": return L(U, (t) => ({
 			senderType: e,
@@ -8953,54 +8954,54 @@ function __(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Hu({ senderType: e });
+		case "new_member_commit": return Uu({ senderType: e });
 	}
 }
-var v_ = V([
-	Oh,
-	Nh,
-	g_
+var y_ = V([
+	kh,
+	Ph,
+	__
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), y_ = zu(kh, (e) => R([Fh(e.contentType), __(e.sender.senderType)], (t, n) => ({
+]), b_ = Bu(Ah, (e) => R([Ih(e.contentType), v_(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function b_(e, t, n) {
+function x_(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return Am(e, J(n.sender.leafIndex));
+		case "member": return jm(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = x_(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new M("Received external but no external_sender extension");
+			let e = S_(t.extensions, n.sender.senderIndex);
+			if (e === void 0) throw new N("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new M("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new M("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new N("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new N("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new M("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new M("Commit contains no update path");
+			if (n.contentType !== "commit") throw new N("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new N("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function x_(e, t) {
+function S_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Ug(n.extensionData, 0);
+		let e = Wg(n.extensionData, 0);
 		if (e === void 0) throw new ho("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function S_(e, t, n, r) {
+async function C_(e, t, n, r) {
 	if (n.content.contentType === "application") throw new go("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Uh(e, {
-			contentTbs: Dh(n.content, "mls_public_message", t),
+		let i = await Wh(e, {
+			contentTbs: Oh(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -9016,13 +9017,13 @@ async function S_(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function C_(e, t, n, r, i, a) {
+async function w_(e, t, n, r, i, a) {
 	if (r.content.contentType === "application") throw new go("Can't make an application message public");
-	if (r.senderType === "member" && !await Wh(e, {
-		contentTbs: Dh(r.content, "mls_public_message", t),
+	if (r.senderType === "member" && !await Gh(e, {
+		contentTbs: Oh(r.content, "mls_public_message", t),
 		auth: r.auth
 	}, r.membershipTag, i.hash)) throw new _o("Could not verify membership");
-	if (!await Ih(a === void 0 ? b_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new _o("Signature invalid");
+	if (!await Lh(a === void 0 ? x_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new _o("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -9030,15 +9031,15 @@ async function C_(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-var w_ = () => {
+var T_ = () => {
 	throw Error("mls: PrivateMessage is not supported");
 };
-async function T_(e, t) {
-	let { state: n, pskIndex: r = s_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Kg(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = E_(n, o), f = await o_(n, d, J(n.privatePath.leafIndex), r, !0, i);
+async function E_(e, t) {
+	let { state: n, pskIndex: r = c_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	qg(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = D_(n, o), f = await s_(n, d, J(n.privatePath.leafIndex), r, !0, i);
 	if (f.additionalResult.kind === "externalCommit") throw new go("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await Zm(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await Qm(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -9046,44 +9047,44 @@ async function T_(e, t) {
 	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
 		extensions: te
-	}, v = Mg(ee === void 0 ? n.privatePath : Ng(n.privatePath, await i.hpke.exportPrivateKey(ee)), await Pg(kg(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Ag(h, q(y.nodeIndex), y.secret, i.kdf), { signature: re, framedContent: x } = await Bh(n.groupContext, u, {
+	}, v = Ng(ee === void 0 ? n.privatePath : Pg(n.privatePath, await i.hpke.exportPrivateKey(ee)), await Fg(Ag(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await jg(h, q(y.nodeIndex), y.secret, i.kdf), { signature: x, framedContent: S } = await Vh(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), S = await c_(ne, u, x, re, await Fm(h, i.hash), n.confirmationTag, i.hash), C = await ig(n.keySchedule.initSecret, b, S, f.pskSecret, i.kdf), ie = await Rh(C.keySchedule.confirmationKey, S.confirmedTranscriptHash, i.hash), [ae, w, T] = await j_(a, n, c, x, {
-		contentType: x.contentType,
-		signature: re,
-		confirmationTag: ie
-	}, i), oe = await D_(s, S, ie, n, h, i, C, f, _, l), se = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, c, n.signaturePrivateKey, i.signature), C = await l_(ne, u, S, x, await Im(h, i.hash), n.confirmationTag, i.hash), w = await ag(n.keySchedule.initSecret, b, C, f.pskSecret, i.kdf), re = await zh(w.keySchedule.confirmationKey, C.confirmedTranscriptHash, i.hash), [ie, T, E] = await M_(a, n, c, S, {
+		contentType: S.contentType,
+		signature: x,
+		confirmationTag: re
+	}, i), ae = await O_(s, C, re, n, h, i, w, f, _, l), oe = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [ce, le] = m_(n), ue = {
-		groupContext: S,
+	}, [se, ce] = h_(n), le = {
+		groupContext: C,
 		ratchetTree: h,
-		secretTree: await fg(X(h.length), C.encryptionSecret, i.kdf),
-		keySchedule: C.keySchedule,
+		secretTree: await pg(X(h.length), w.encryptionSecret, i.kdf),
+		keySchedule: w.keySchedule,
 		privatePath: v,
 		unappliedProposals: {},
-		historicalReceiverData: ce,
-		confirmationTag: ie,
+		historicalReceiverData: se,
+		confirmationTag: re,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: se,
+		groupActiveState: oe,
 		clientConfig: n.clientConfig
 	};
-	return co(b), co(C.encryptionSecret), co(C.joinerSecret), {
-		newState: ue,
-		welcome: oe,
-		commit: ae,
+	return co(b), co(w.encryptionSecret), co(w.joinerSecret), {
+		newState: le,
+		welcome: ae,
+		commit: ie,
 		consumed: [
-			...T,
-			...le,
+			...E,
+			...ce,
 			n.keySchedule.initSecret
 		]
 	};
 }
-function E_(e, t) {
+function D_(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
 		reference: oo(e)
@@ -9093,44 +9094,44 @@ function E_(e, t) {
 	}));
 	return [...n, ...r];
 }
-async function D_(e, t, n, r, i, a, o, s, c, l) {
-	let u = await Tg(e ? await A_(t, n, r, i, l, a) : await k_(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => O_(i, e, r, c, a, t, u, o, s))) : [];
+async function O_(e, t, n, r, i, a, o, s, c, l) {
+	let u = await Eg(e ? await j_(t, n, r, i, l, a) : await A_(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => k_(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function O_(e, t, n, r, i, a, o, s, c) {
-	let l = rh(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Dg(await i.hpke.importPublicKey(a.initKey), o, {
+async function k_(e, t, n, r, i, a, o, s, c) {
+	let l = ih(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Og(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Mf(a, i.hash),
+		newMember: await Nf(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function k_(e, t, n, r, i) {
-	return Zh({
+async function A_(e, t, n, r, i) {
+	return Qh({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function A_(e, t, n, r, i, a) {
-	let o = z(hm)(r);
-	return await k_(e, t, n, [...i, {
+async function j_(e, t, n, r, i, a) {
+	let o = z(gm)(r);
+	return await A_(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function j_(e, t, n, r, i, a) {
+async function M_(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -9140,13 +9141,13 @@ async function j_(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await S_(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await C_(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await w_(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await T_(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -9161,26 +9162,26 @@ async function j_(e, t, n, r, i, a) {
 		];
 	}
 }
-async function M_(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = ih(e, J(t.leafIndex), n, i);
-	for (let [e, n] of N_(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function N_(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = ah(e, J(t.leafIndex), n, i);
+	for (let [e, n] of P_(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await zp(i, "UpdatePathNode", z(Bp)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await Bp(i, "UpdatePathNode", z(Vp)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new N("No overlap between provided private keys and update path");
+	throw new P("No overlap between provided private keys and update path");
 }
-function N_(e, t) {
+function P_(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var P_ = V([
+var F_ = V([
 	H,
-	Qu,
-	ch,
+	$u,
+	lh,
 	H,
 	H,
 	H
@@ -9191,10 +9192,10 @@ var P_ = V([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), F_ = R([
+]), I_ = R([
 	U,
-	$u,
-	lh,
+	ed,
+	uh,
 	U,
 	U,
 	U
@@ -9205,51 +9206,51 @@ var P_ = V([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), I_ = V([dh, v_], (e) => [e.wireformat, e.publicMessage]), L_ = V([dh, xg], (e) => [e.wireformat, e.welcome]), R_ = V([dh, P_], (e) => [e.wireformat, e.privateMessage]), z_ = V([dh, Jh], (e) => [e.wireformat, e.groupInfo]), B_ = V([dh, Of], (e) => [e.wireformat, e.keyPackage]), V_ = (e) => {
+})), L_ = V([fh, y_], (e) => [e.wireformat, e.publicMessage]), R_ = V([fh, Sg], (e) => [e.wireformat, e.welcome]), z_ = V([fh, F_], (e) => [e.wireformat, e.privateMessage]), B_ = V([fh, Yh], (e) => [e.wireformat, e.groupInfo]), V_ = V([fh, kf], (e) => [e.wireformat, e.keyPackage]), H_ = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return I_(e);
-		case "mls_welcome": return L_(e);
-		case "mls_private_message": return R_(e);
-		case "mls_group_info": return z_(e);
-		case "mls_key_package": return B_(e);
+		case "mls_public_message": return L_(e);
+		case "mls_welcome": return R_(e);
+		case "mls_private_message": return z_(e);
+		case "mls_group_info": return B_(e);
+		case "mls_key_package": return V_(e);
 	}
-}, H_ = zu(fh, (e) => {
+}, U_ = Bu(ph, (e) => {
 	switch (e) {
-		case "mls_public_message": return L(y_, (t) => ({
+		case "mls_public_message": return L(b_, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return L(Sg, (t) => ({
+		case "mls_welcome": return L(Cg, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return L(F_, (t) => ({
+		case "mls_private_message": return L(I_, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return L(Yh, (t) => ({
+		case "mls_group_info": return L(Xh, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return L(kf, (t) => ({
+		case "mls_key_package": return L(Af, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), U_ = z(V([Nd, V_], (e) => [e.version, e])), W_ = R([Pd, H_], (e, t) => ({
+}), W_ = z(V([Pd, H_], (e) => [e.version, e])), G_ = R([Fd, U_], (e, t) => ({
 	...t,
 	version: e
-})), G_ = () => "accept";
+})), K_ = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function K_(e, t, n, r, i = G_) {
-	if (t.content.epoch < e.groupContext.epoch) throw new M("Cannot process message, epoch too old");
-	let a = await C_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+async function q_(e, t, n, r, i = K_) {
+	if (t.content.epoch < e.groupContext.epoch) throw new N("Cannot process message, epoch too old");
+	let a = await w_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: vh(a.content.sender)
+				senderLeafIndex: yh(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -9257,16 +9258,16 @@ async function K_(e, t, n, r, i = G_) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await p_(e, a, a.content.proposal, r.hash),
+			newState: await m_(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return q_(e, a, "mls_public_message", n, i, r);
+	return J_(e, a, "mls_public_message", n, i, r);
 }
-async function q_(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new M("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await o_(e, t.content.commit.proposals, o, r, !1, a), c = i({
+async function J_(e, t, n, r, i, a) {
+	if (t.content.epoch !== e.groupContext.epoch) throw new N("Could not validate epoch");
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await s_(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -9278,10 +9279,10 @@ async function q_(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new M("Cannot verify commit leaf node because no commiter leaf index found");
-		e_(await $g(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), e_(await r_(s.tree, t.content.commit.path.leafNode, n));
+		if (n === void 0) throw new N("Cannot verify commit leaf node because no commiter leaf index found");
+		t_(await e_(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), t_(await i_(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new M("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new N("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -9295,14 +9296,14 @@ async function q_(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await J_(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [_m(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Fm(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new M("Received content as commit, but not auth");
-	let m = await c_(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await ig(h, d, m, s.pskSecret, a.kdf);
-	if (!await zh(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new _o("Could not verify confirmation tag");
-	let _ = await fg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
+	} : e.groupContext, [u, d, f] = await Y_(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [vm(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Im(f, a.hash);
+	if (t.auth.contentType !== "commit") throw new N("Received content as commit, but not auth");
+	let m = await l_(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await ag(h, d, m, s.pskSecret, a.kdf);
+	if (!await Bh(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new _o("Could not verify confirmation tag");
+	let _ = await pg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: ee
-	}, [ne, v] = m_(e);
+	}, [ne, v] = h_(e);
 	co(d), co(g.joinerSecret), co(g.encryptionSecret);
 	let y = [...v, h];
 	return {
@@ -9322,16 +9323,16 @@ async function q_(e, t, n, r, i, a) {
 		consumed: y
 	};
 }
-async function J_(e, t, n, r, i, a, o, s) {
+async function Y_(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await nh(n, J(t.leafIndex), e, r.hash), [c, l] = await Y_(s, i, J(t.leafIndex), {
+		let s = await rh(n, J(t.leafIndex), e, r.hash), [c, l] = await X_(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await Fm(s, r.hash),
+			treeHash: await Im(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -9341,9 +9342,9 @@ async function J_(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = ym(n, e.leafNode), c = Qp(s), l = await nh(t, c, e, r.hash, !0), [u, d] = await Y_(l, i, c, {
+		let [t, s] = bm(n, e.leafNode), c = $p(s), l = await rh(t, c, e, r.hash, !0), [u, d] = await X_(l, i, c, {
 			...a,
-			treeHash: await Fm(l, r.hash),
+			treeHash: await Im(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -9353,37 +9354,37 @@ async function J_(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Y_(e, t, n, r, i, a, o) {
-	let s = await M_(e, t.privatePath, n, r, i, a, o), c = await jg(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Mg(t.privatePath, await Pg(c, t.privatePath.leafIndex, o)), u = c[tm(X(e.length))];
-	if (u === void 0) throw new N("Could not find secret for root");
+async function X_(e, t, n, r, i, a, o) {
+	let s = await N_(e, t.privatePath, n, r, i, a, o), c = await Mg(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Ng(t.privatePath, await Fg(c, t.privatePath.leafIndex, o)), u = c[nm(X(e.length))];
+	if (u === void 0) throw new P("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
-var X_ = (e) => new Uint8Array(U_(e));
-function Z_(e, t) {
-	let [n, r] = W_(e, 0) ?? [];
+var Z_ = (e) => new Uint8Array(W_(e));
+function Q_(e, t) {
+	let [n, r] = G_(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function Q_({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function $_({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function $_(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach($_);
+function ev(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(ev);
 }
-var ev = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function tv(e, t, n, r = null) {
+var tv = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function nv(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [t, n] of o) {
-			let r = ev(e.ratchetTree[Number(t)]);
-			if (r && !x(await Mo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
+			let r = tv(e.ratchetTree[Number(t)]);
+			if (r && !S(await Mo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new nv({
+		return new rv({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -9392,16 +9393,16 @@ async function tv(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw $_([
+		throw ev([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		$_(o);
+		ev(o);
 	}
 }
-var nv = class {
+var rv = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -9413,14 +9414,14 @@ var nv = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...Q_(e.leaf)
+			...$_(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [ie((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [re((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await tg(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await ng(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -9431,8 +9432,8 @@ var nv = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Z_(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await T_({
+			add: { keyPackage: Q_(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await E_({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -9441,28 +9442,28 @@ var nv = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: X_(r),
-			welcome: i ? X_({
+			commit: Z_(r),
+			welcome: i ? Z_({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await tv(a, this.suite, this.privateKeys)
+			next: await nv(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = Z_(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = Q_(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(n.epoch) !== this.epoch || !x(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(n.epoch) !== this.epoch || !S(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await K_(this.state, t, Rg, this.suite);
+		let { newState: r } = await q_(this.state, t, zg, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await tv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
-		if (!o || !s || !x(o.credential, s.credential) || !x(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
+		let { leafIndex: i } = n.sender, a = await nv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		if (!o || !s || !S(o.credential, s.credential) || !S(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		$_([
+		ev([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -9472,13 +9473,13 @@ var nv = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function rv(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await jf(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function iv(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Mf(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Q_(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), $_(e.leafNode);
 }
-async function iv(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await Nf({
+async function av(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await Pf({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
@@ -9487,49 +9488,49 @@ async function iv(e, t, n) {
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, Qd, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, $d, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: X_({
+		keyPackage: Z_({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => tv(await d_(t, r, i, [], e), e, a),
-		join: async (t) => tv(await l_(Z_(t, "mls_welcome").welcome, r, i, Rg, e), e, a),
-		erase: () => $_(a),
-		renew: () => iv(e, t, n)
+		createGroup: async (t) => nv(await f_(t, r, i, [], e), e, a),
+		join: async (t) => nv(await u_(Q_(t, "mls_welcome").welcome, r, i, zg, e), e, a),
+		erase: () => ev(a),
+		renew: () => av(e, t, n)
 	};
 }
-async function av() {
+async function ov() {
 	let e = await jo();
 	return {
-		newApplicant: async (t) => iv(e, await e.signature.keygen(), t),
-		inspect: async (t) => rv(Z_(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => av(e, await e.signature.keygen(), t),
+		inspect: async (t) => iv(Q_(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/lib/e2ee/support.ts
-var ov;
-function sv() {
-	return ov ??= cv().catch((e) => (E("e2ee unsupported", String(e)), ov = void 0, null)), ov;
+var sv;
+function cv() {
+	return sv ??= lv().catch((e) => (D("e2ee unsupported", String(e)), sv = void 0, null)), sv;
 }
-async function cv() {
+async function lv() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await av();
+		let e = await ov();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), Fu()]);
+	})(), Iu()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: Pu
+		createFrames: Fu
 	};
 }
 // src/lib/e2ee/withholding.ts
-function lv(e, t) {
+function uv(e, t) {
 	let n = !1, r, i = () => {
 		let a = e.get().consent.pending.length > 0;
 		a !== n && (n = a, t("withhold", { withheld: a }).catch((e) => {
 			let { code: t, retryAfterMs: a } = u(e);
-			E("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
+			D("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
 		}));
 	}, a = e.subscribe(i);
 	return () => {
@@ -9537,12 +9538,12 @@ function lv(e, t) {
 	};
 }
 // src/lib/filekey.ts
-var uv = (e) => `recording file key ${e}`, dv = 200, fv = 6, pv = 2e4, mv = [
+var dv = (e) => `recording file key ${e}`, fv = 200, pv = 6, mv = 2e4, hv = [
 	150,
 	300,
 	1500,
 	3500
-], hv = 6e3, gv = class {
+], gv = 6e3, _v = class {
 	seen = !1;
 	intervalMs = 0;
 	hooks;
@@ -9558,20 +9559,20 @@ var uv = (e) => `recording file key ${e}`, dv = 200, fv = 6, pv = 2e4, mv = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((mv[e] ?? Infinity) + 2 * this.openMs, hv);
+		return Math.min((hv[e] ?? Infinity) + 2 * this.openMs, gv);
 	}
 	restart(e) {
-		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > pv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > mv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
-				E("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, dv * 2 ** this.doublings - dv / 2 + e);
-		}, this.intervalMs + dv / 2));
+				D("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
+			}, fv * 2 ** this.doublings - fv / 2 + e);
+		}, this.intervalMs + fv / 2));
 	}
 	stop() {
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, fv), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, pv), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -9580,36 +9581,36 @@ var uv = (e) => `recording file key ${e}`, dv = 200, fv = 6, pv = 2e4, mv = [
 			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
 		});
 	}
-}, _v = /* @__PURE__ */ new Map([
-	[ru.takenOver, "replaced"],
-	[ru.violation, "refused"],
-	[ru.removed, "removed"],
-	[ru.expired, "expired"],
-	[ru.goingAway, "expired"]
-]), vv = [tu, "sotto.keepalive"], yv = 6e3, bv = 15e3, xv = 10, Sv = 3, Cv = [1500, 3500], wv = 3e3, Tv = 2e3, Ev = 2e3, Dv = 1e3, Ov = [0, 100], kv = 5e3, Av = 64, jv = [
+}, vv = /* @__PURE__ */ new Map([
+	[iu.takenOver, "replaced"],
+	[iu.violation, "refused"],
+	[iu.removed, "removed"],
+	[iu.expired, "expired"],
+	[iu.goingAway, "expired"]
+]), yv = [nu, "sotto.keepalive"], bv = 6e3, xv = 15e3, Sv = 10, Cv = 3, wv = [1500, 3500], Tv = 3e3, Ev = 2e3, Dv = 2e3, Ov = 1e3, kv = [0, 100], Av = 5e3, jv = 64, Mv = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], Mv = /* @__PURE__ */ new Set([
+], Nv = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), Nv = [1012, ru.moved];
-function Pv(e, t) {
-	let n = jv[Math.min(e, jv.length - 1)] ?? 0;
+]), Pv = [1012, iu.moved];
+function Fv(e, t) {
+	let n = Mv[Math.min(e, Mv.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function Fv(e, t) {
-	let n = Ov[e];
-	return n === void 0 ? Pv(e - Ov.length, t) : Math.round(n * (.5 + t()));
+function Iv(e, t) {
+	let n = kv[e];
+	return n === void 0 ? Fv(e - kv.length, t) : Math.round(n * (.5 + t()));
 }
-function Iv(e) {
-	return e.retryAfterMs > 0 || Mv.has(e.code);
+function Lv(e) {
+	return e.retryAfterMs > 0 || Nv.has(e.code);
 }
-var Lv = class {
+var Rv = class {
 	url;
 	handler;
 	random;
@@ -9634,14 +9635,14 @@ var Lv = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new gv({
-		open: () => new WebSocket(this.url, vv),
+	keepalive = new _v({
+		open: () => new WebSocket(this.url, yv),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
 		this.url = e, this.handler = t, this.random = n;
 	}
-	join(e, t = yv) {
+	join(e, t = bv) {
 		return new Promise((n, r) => {
 			this.state = "joining";
 			let i = (e) => {
@@ -9666,7 +9667,7 @@ var Lv = class {
 			};
 			this.pending.set(a, o), this.connect(t, {
 				opened: () => this.send(a, o),
-				failed: (e) => i(new l("network", "", Nv.includes(e) ? 100 : 0))
+				failed: (e) => i(new l("network", "", Pv.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -9676,7 +9677,7 @@ var Lv = class {
 				r(new l("session_gone"));
 				return;
 			}
-			if (this.pending.size >= Av) {
+			if (this.pending.size >= jv) {
 				r(new l("rate_limited"));
 				return;
 			}
@@ -9695,11 +9696,11 @@ var Lv = class {
 		if (this.awaitingTurn) return this.hurry();
 		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe();
 	}
-	probe(e = wv) {
+	probe(e = Tv) {
 		this.ping(Math.min(this.extendTimeout(e) * 2 ** this.failedProbes, this.heartbeatMs));
 	}
 	extendTimeout(e) {
-		return Math.max(e, Math.min(xv * this.roundTripMs, bv));
+		return Math.max(e, Math.min(Sv * this.roundTripMs, xv));
 	}
 	get heartbeatMs() {
 		return this.seat?.heartbeatMs || 1e4;
@@ -9723,34 +9724,34 @@ var Lv = class {
 		n || this.detach(1e3);
 		let r;
 		try {
-			r = n ?? new WebSocket(this.url, vv);
+			r = n ?? new WebSocket(this.url, yv);
 		} catch {
 			t.failed(0);
 			return;
 		}
 		this.socket = r;
 		let i = (e, n) => {
-			E("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
+			D("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
 		}, a = (e) => {
 			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
 				this.timeouts++, i("timeout", 0);
 			}, e);
 		}, o = () => {
-			a(this.state === "joining" ? bv : this.extendTimeout(yv)), t.opened(r);
+			a(this.state === "joining" ? xv : this.extendTimeout(bv)), t.opened(r);
 		};
 		if (r.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === r && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, kv) * this.random()) : i(t, 0);
+			t === "" ? this.socket === r && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Av) * this.random()) : i(t, 0);
 		}, r.onclose = (e) => i("closed", e.code), n) return o();
 		let s = Date.now();
 		r.onopen = () => {
-			this.keepalive.addOpenTime(Date.now() - s), this.roundTripMs = (Date.now() - s) / Sv, o();
+			this.keepalive.addOpenTime(Date.now() - s), this.roundTripMs = (Date.now() - s) / Cv, o();
 		}, a(e);
 	}
 	getResumeOpenTimeout() {
-		if (!this.keepalive.seen) return this.extendTimeout(Cv[this.timeouts] ?? yv);
+		if (!this.keepalive.seen) return this.extendTimeout(wv[this.timeouts] ?? bv);
 		let e = this.keepalive.getOpenTimeout(this.timeouts);
-		return this.timeouts < Ov.length ? e : this.extendTimeout(e);
+		return this.timeouts < kv.length ? e : this.extendTimeout(e);
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -9768,11 +9769,11 @@ var Lv = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = _v.get(e);
+		let n = vv.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Dv && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Ov && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, kv) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Av) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9780,7 +9781,7 @@ var Lv = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, Fv(this.attempt++, this.random));
+		let n = Math.max(e, Iv(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -9792,12 +9793,12 @@ var Lv = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), this.resumedAt = Date.now(), E("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), this.resumedAt = Date.now(), D("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						E("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, Ov.length)), Iv(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						D("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, kv.length)), Lv(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9809,7 +9810,7 @@ var Lv = class {
 				}));
 			},
 			failed: (e) => {
-				let t = _v.get(e);
+				let t = vv.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -9848,8 +9849,8 @@ var Lv = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Ev), this.watchRequests();
-		}, Tv));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Dv), this.watchRequests();
+		}, Ev));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9877,7 +9878,7 @@ var Lv = class {
 		};
 		a();
 	}
-}, Rv = 1e4, zv = 4e3, Bv = 100, Vv = class {
+}, zv = 1e4, Bv = 4e3, Vv = 100, Hv = class {
 	url;
 	name;
 	hooks;
@@ -9919,7 +9920,7 @@ var Lv = class {
 			return this.again(u(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, tu);
+		let t = new WebSocket(this.url, nu);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -9930,7 +9931,7 @@ var Lv = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new l("network")), this.openTimer = setTimeout(() => this.again(new l("network")), Math.min(zv * 2 ** this.tries, bv)), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new l("network")), this.openTimer = setTimeout(() => this.again(new l("network")), Math.min(Bv * 2 ** this.tries, xv)), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -9939,17 +9940,17 @@ var Lv = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Rv);
+		}, zv);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new l(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (E("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new l(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (D("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new l(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Iv(e) || this.tries >= Bv) return this.end(e);
-			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Fv(this.tries++, Math.random)));
+			if (!Lv(e) || this.tries >= Vv) return this.end(e);
+			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Iv(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -9960,7 +9961,7 @@ var Lv = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Hv = 1e3, Uv = class {
+}, Uv = 1e3, Wv = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -9989,38 +9990,38 @@ var Lv = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Hv));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Uv));
 		}
 	}
 	update(e) {
 		if (!e || this.stopped.signal.aborted) return;
 		let t = this.current;
-		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (E("server address changed", this.current), this.moved());
+		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (D("server address changed", this.current), this.moved());
 	}
-}, Wv = 2e3, Gv = 1e5, Kv = .3, qv = 3, Jv = 30, Yv = 150, Xv = 1e4, Zv = class {
+}, Gv = 2e3, Kv = 1e5, qv = .3, Jv = 3, Yv = 30, Xv = 150, Zv = 1e4, Qv = class {
 	congested = 0;
-	hold = Jv;
+	hold = Yv;
 	remaining = 0;
 	get maxBitrate() {
-		return this.remaining > 0 ? Xv : void 0;
+		return this.remaining > 0 ? Zv : void 0;
 	}
 	update({ availableOutgoingBitrate: e = Infinity, currentRoundTripTime: t = 0 }) {
-		this.remaining > 0 ? this.remaining = e > 2 * Gv ? 0 : this.remaining - 1 : (this.congested = e < Gv && t > Kv ? this.congested + 1 : 0, this.congested < qv || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, Yv)));
+		this.remaining > 0 ? this.remaining = e > 2 * Kv ? 0 : this.remaining - 1 : (this.congested = e < Kv && t > qv ? this.congested + 1 : 0, this.congested < Jv || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, Xv)));
 	}
 	async watch(e, t, n) {
 		for (; e.signalingState !== "closed";) {
 			let e = this.maxBitrate, r = [...(await t()?.getStats().catch(() => void 0))?.values() ?? []].find((e) => e.availableOutgoingBitrate !== void 0);
-			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, Wv));
+			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, Gv));
 		}
 	}
-}, Qv = class {
+}, $v = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
 	sections = /* @__PURE__ */ new Map();
 	wanted = /* @__PURE__ */ new Map();
 	serverAddress;
-	audioLimit = new Zv();
+	audioLimit = new Qv();
 	chain = Promise.resolve();
 	end = () => {};
 	ended = new Promise((e) => {
@@ -10031,11 +10032,11 @@ var Lv = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && Nu
-		}), this.serverAddress = new Uv(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.pc.oniceconnectionstatechange = () => {
-			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), E("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+			...t.frames && Pu
+		}), this.serverAddress = new Wv(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.pc.oniceconnectionstatechange = () => {
+			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), D("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
-			E("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
+			D("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
 		};
 	}
 	async answer(e) {
@@ -10089,7 +10090,7 @@ var Lv = class {
 				iceServers: e
 			});
 		} catch (e) {
-			E("setConfiguration refused", String(e));
+			D("setConfiguration refused", String(e));
 		}
 	}
 	transceiver(e) {
@@ -10101,7 +10102,7 @@ var Lv = class {
 	}
 	async limitAudio() {
 		let e = this.sender("microphone"), t = e?.getParameters(), n = t?.encodings?.[0], { maxBitrate: r } = this.audioLimit;
-		e && t && n && n.maxBitrate !== r && (E("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => E("setParameters refused", String(e))));
+		e && t && n && n.maxBitrate !== r && (D("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => D("setParameters refused", String(e))));
 	}
 	async tune(e) {
 		let t = this.sender(e);
@@ -10120,14 +10121,14 @@ var Lv = class {
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			E("setParameters refused", String(e));
+			D("setParameters refused", String(e));
 		}
 	}
 	after(e) {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, $v = 12e3, ey = 5e3, ty = 6, ny = class {
+}, ey = 12e3, ty = 5e3, ny = 6, ry = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -10141,7 +10142,7 @@ var Lv = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later($v);
+				this.wasConnected || this.later(ey);
 				break;
 			case "connected":
 			case "completed":
@@ -10164,26 +10165,26 @@ var Lv = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, E("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(ey);
+		this.asking || this.stopped || (this.asking = !0, D("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
+			this.asking = !1, this.connected || this.later(ty);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > ty ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > ny ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, ry = {
+}, iy = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, iy = 200, ay = 1e3, oy = 16;
-function sy(e, t) {
+}, ay = 200, oy = 1e3, sy = 16;
+function cy(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? ry);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? iy);
 	return n;
 }
-var cy = class {
+var ly = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -10199,7 +10200,7 @@ var cy = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + iy - performance.now() : iy);
+		this.schedule(n ? this.sentAt + ay - performance.now() : ay);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -10207,7 +10208,7 @@ var cy = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = ly(t, n), i = this.told.get(t);
+			let r = uy(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -10219,21 +10220,21 @@ var cy = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += nu.tracksPerRequest) {
-			let n = e.slice(t, t + nu.tracksPerRequest);
+		for (let t = 0; t < e.length; t += ru.tracksPerRequest) {
+			let n = e.slice(t, t + ru.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, u(e)));
 		}
 	}
 	failed(e, t) {
-		if (E("view failed", t.code), t.code !== "session_gone") {
+		if (D("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || ay);
+			this.schedule(t.retryAfterMs || oy);
 		}
 	}
 };
-function ly(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / oy) * oy, nu.viewPixels), a = {
+function uy(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / sy) * sy, ru.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -10241,7 +10242,7 @@ function ly(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var uy = {
+var dy = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -10250,7 +10251,7 @@ var uy = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, dy = 1, fy = 4e3, py = 3e5, my = 3, hy = /* @__PURE__ */ new Set([
+}, fy = 1, py = 4e3, my = 3e5, hy = 3, gy = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -10263,12 +10264,13 @@ var uy = {
 	"meeting_ended",
 	"misdirected",
 	"e2ee_unsupported",
-	"e2ee_downgrade"
-]), gy = 6, _y = 2, vy = 5e3, yy = 1500, by = 500, xy = (e) => new Promise((t) => setTimeout(t, e)), Sy = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Cy = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+	"e2ee_downgrade",
+	"no_webrtc"
+]), _y = 6, vy = 2, yy = 5e3, by = 1500, xy = 500, Sy = (e) => new Promise((t) => setTimeout(t, e)), Cy = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", wy = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), wy = ({ message: e }) => e.includes("database is unavailable"), Ty = class {
+].includes(e), Ty = ({ message: e }) => e.includes("database is unavailable"), Ey = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	store;
@@ -10311,14 +10313,14 @@ var uy = {
 		for (let r = this.entry.pass(n), i = 0, a = 0;;) {
 			let n = Date.now();
 			try {
-				return await this.openSession(r, a > 0 ? bv : void 0);
+				return await this.openSession(r, a > 0 ? xv : void 0);
 			} catch (o) {
 				if (t !== this.stay) throw new l("interrupted");
 				let s = u(o);
 				if (s.code === "lobby") r = await this.knock();
-				else if (Sy(s) && i++ < gy) await xy(Math.max(s.retryAfterMs, Fv(i, Math.random)));
-				else if (e && Cy(s)) await this.countDown(s);
-				else if (s.code === "network" && Date.now() - n > vy && a++ < _y) E("join timed out");
+				else if (Cy(s) && i++ < _y) await Sy(Math.max(s.retryAfterMs, Iv(i, Math.random)));
+				else if (e && wy(s)) await this.countDown(s);
+				else if (s.code === "network" && Date.now() - n > yy && a++ < vy) D("join timed out");
 				else throw o;
 			}
 			if (t !== this.stay) throw new l("interrupted");
@@ -10329,17 +10331,17 @@ var uy = {
 		for (let r = n - Date.now(); r > 0 && t === this.stay; r = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(r / 1e3),
-			awaitsDatabase: wy(e)
-		}), await xy(r % 1e3 || 1e3);
+			awaitsDatabase: Ty(e)
+		}), await Sy(r % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Vv(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Hv(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? dy : void 0,
+			e2ee: this.encrypts ? fy : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -10361,12 +10363,13 @@ var uy = {
 		this.acceptsFallback = !0, this.sendConsent.setAgreedAtJoin(!0), this.lobby?.skip();
 	}
 	async openSession(e, t) {
+		if (!globalThis.RTCPeerConnection) throw new l("no_webrtc");
 		let n = this.stay, { room: r, name: i } = this.store.get(), a = await this.entry.token(r, i);
 		n === this.accountRejoin && n === this.stay && this.hooks.isRevoked?.() && this.over("removed", "signed-out"), n === this.stay && this.publishing.applyToken(a);
-		let [o, s] = await Promise.all([this.publishing.publications(), sv()]);
+		let [o, s] = await Promise.all([this.publishing.publications(), cv()]);
 		if (n !== this.stay) throw new l("interrupted");
 		if (!s && this.store.get().encryption.pin) throw new l("e2ee_unsupported");
-		let c = (e) => this.signaling === d && this.event(e), d = new Lv(this.entry.socket, {
+		let c = (e) => this.signaling === d && this.event(e), d = new Rv(this.entry.socket, {
 			joined: (e) => this.joined(d, e, o, s),
 			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, c),
 			status: (e) => this.signaling === d && this.status(e),
@@ -10382,7 +10385,7 @@ var uy = {
 			callMember: this.entry.findCallMember?.(),
 			...e && { pass: e },
 			...s && {
-				e2ee: dy,
+				e2ee: fy,
 				features: [
 					...xt,
 					"call-resumption",
@@ -10436,11 +10439,11 @@ var uy = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + nu.tracksPerRequest),
+				knocks: i.slice(a, a + ru.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += nu.tracksPerRequest) < i.length);
+		while ((a += ru.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -10505,11 +10508,11 @@ var uy = {
 	}
 	async sendFileKey(e, t, n) {
 		if (!this.encryption) throw new l("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, uv(t), n);
+		let r = await this.encryption.connectors.seal(e, dv(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
-			sealed: S(r)
+			sealed: C(r)
 		});
 	}
 	async stopRecording() {
@@ -10538,11 +10541,11 @@ var uy = {
 		if (this.signaling !== e) return;
 		let i = t.encryption;
 		if (Wt(i ? Kt(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
-		E("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new cy((t) => e.request("view", { views: t })), this.inVain++;
-		let a = new ny({
+		D("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new ly((t) => e.request("view", { views: t })), this.inVain++;
+		let a = new ry({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < my ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < hy ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && ["new", "connecting"].includes(c.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -10552,16 +10555,16 @@ var uy = {
 			}
 		});
 		this.encryption = r && i ? this.encrypt(e, r, t) : null;
-		let o = this.encryption ? null : new Pt(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new Qv(t.iceServers, {
+		let o = this.encryption ? null : new Pt(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new $v(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => s(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && a.ice(e),
-			serverMoved: () => e.probe(by),
+			serverMoved: () => e.probe(xy),
 			failed: () => a.server("failed")
 		});
-		this.recovery = a, this.peerNow = c, this.plain = o, this.stopReporting = lv(this.store, (t, n) => e.request(t, n));
+		this.recovery = a, this.peerNow = c, this.plain = o, this.stopReporting = uv(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
 		this.store.dispatch({
 			type: "joined",
@@ -10582,7 +10585,7 @@ var uy = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new Du(t, this.store, n, {
+		return new Ou(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -10590,7 +10593,7 @@ var uy = {
 			entered: this.entry.observeEpochs?.(),
 			unencryptable: (e) => this.publishing.stopUnencryptable(e),
 			failed: (t) => {
-				E("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				D("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			}
 		});
 	}
@@ -10606,13 +10609,13 @@ var uy = {
 				this.counts.offers++, this.answer(e);
 				return;
 			case "media":
-				E("media", e.state), this.recovery?.server(e.state);
+				D("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				E("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				D("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
 				jn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
@@ -10636,11 +10639,11 @@ var uy = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), fy);
+				}), py);
 				return;
 			}
 			case "moved":
-				E("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.playSound();
+				D("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.playSound();
 				break;
 			case "role":
 				this.entry.keep(t.room, e.pass), e.role === t.role ? this.hooks.linksReset?.() : this.hooks.role(e.role);
@@ -10667,7 +10670,7 @@ var uy = {
 		qe(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => E("no history", u(e).code));
+		}), (e) => D("no history", u(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -10676,23 +10679,23 @@ var uy = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			E("offer", e.number);
+			D("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), E("answered", e.number);
+				}), D("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
 				let n = u(e);
-				E("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				D("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
 	show() {
-		this.views?.show(sy(this.store.get(), this.sizes));
+		this.views?.show(cy(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -10701,11 +10704,11 @@ var uy = {
 			let t = new Set((this.entry.selectTracks ?? Nn)(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += nu.tracksPerRequest) {
-				let r = n.slice(t, t + nu.tracksPerRequest);
+			for (let t = 0; t < n.length; t += ru.tracksPerRequest) {
+				let r = n.slice(t, t + ru.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
-					if (E("subscribe failed", u(t).code), this.signaling !== e) return;
+					if (D("subscribe failed", u(t).code), this.signaling !== e) return;
 					for (let e of r) this.subscribed.delete(e);
 					let { code: n, retryAfterMs: i } = u(t);
 					(n === "rate_limited" || n === "internal") && setTimeout(() => this.subscribe(), i || 1e3);
@@ -10728,13 +10731,13 @@ var uy = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), yy) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), by) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
 	}
 	lost(e) {
-		switch (E("session lost", e), e) {
+		switch (D("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -10756,8 +10759,8 @@ var uy = {
 			type: "media",
 			media: "connecting"
 		});
-		let o = Date.now() + py;
-		await xy(e);
+		let o = Date.now() + my;
+		await Sy(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -10766,12 +10769,12 @@ var uy = {
 			} catch (n) {
 				if (t !== this.stay) return;
 				let r = u(n);
-				if (E("rejoin failed", r.code), r.code === "room_closed") return this.over("ended");
-				if (hy.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
-				wy(r) && this.store.dispatch({
+				if (D("rejoin failed", r.code), r.code === "room_closed") return this.over("ended");
+				if (gy.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
+				Ty(r) && this.store.dispatch({
 					type: "link",
 					link: "rejoining"
-				}), Cy(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await xy(Math.max(r.retryAfterMs, Pv(e, Math.random)));
+				}), wy(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await Sy(Math.max(r.retryAfterMs, Fv(e, Math.random)));
 			}
 		}
 	}
@@ -10791,12 +10794,12 @@ var uy = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, Ey = {
+}, Dy = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function Dy(e, t) {
-	for (let n of (t && Ey[e]) ?? []) {
+async function Oy(e, t) {
+	for (let n of (t && Dy[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -10817,18 +10820,18 @@ async function Dy(e, t) {
 	return "";
 }
 // src/lib/pageevents.ts
-function Oy(e) {
+function ky(e) {
 	for (let t of [
 		"click",
 		"touchend",
 		"keydown"
 	]) globalThis.addEventListener?.(t, e, { capture: !0 });
 }
-function ky(e, t) {
+function Ay(e, t) {
 	globalThis.document?.addEventListener("visibilitychange", () => document.hidden || e(), { signal: t });
 }
 // src/lib/store.ts
-function Ay(e, t) {
+function jy(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10850,7 +10853,7 @@ function Ay(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var jy = class {
+var My = class {
 	video;
 	live;
 	shown = "";
@@ -10859,20 +10862,20 @@ var jy = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), Ny(this.video, null), !n)) return;
-		Ny(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), Py(this.video, null), !n)) return;
+		Py(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function My(e, { mode: t }) {
+function Ny(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function Ny(e, t) {
+function Py(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var Py = class {
+var Fy = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10950,7 +10953,7 @@ var Py = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Fy(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Iy(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10963,7 +10966,7 @@ var Py = class {
 		this.changed(e);
 	}
 };
-function Fy({ video: e, width: t, height: n }) {
+function Iy({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10974,25 +10977,25 @@ function Fy({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var Iy = {
+var Ly = {
 	meeting: !1,
 	call: !1
-}, Ly = !1, Ry = null, zy = !1;
-function By(e, t = "meeting") {
-	Iy[t] !== e && (Iy[t] = e, Ly = Iy.meeting || Iy.call, Vy());
+}, Ry = !1, zy = null, By = !1;
+function Vy(e, t = "meeting") {
+	Ly[t] !== e && (Ly[t] = e, Ry = Ly.meeting || Ly.call, Hy());
 }
-async function Vy() {
-	zy || (Ly ? Ry || document.hidden || !("wakeLock" in navigator) || (zy = !0, Ry = await navigator.wakeLock.request("screen").catch(() => null), zy = !1, Ry?.addEventListener("release", () => {
-		Ry = null;
-	}), Ly || await Vy()) : (await Ry?.release().catch(() => void 0), Ry = null));
+async function Hy() {
+	By || (Ry ? zy || document.hidden || !("wakeLock" in navigator) || (By = !0, zy = await navigator.wakeLock.request("screen").catch(() => null), By = !1, zy?.addEventListener("release", () => {
+		zy = null;
+	}), Ry || await Hy()) : (await zy?.release().catch(() => void 0), zy = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void Vy());
+globalThis.document?.addEventListener("visibilitychange", () => void Hy());
 // src/lib/captions/passages.ts
-var Hy = 330;
-function Uy(e) {
+var Uy = 330;
+function Wy(e) {
 	return (Tt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var Wy = class {
+var Gy = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -11003,7 +11006,7 @@ var Wy = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = Uy(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = Wy(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -11015,7 +11018,7 @@ var Wy = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), Hy) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), Uy) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -11027,24 +11030,24 @@ var Wy = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function Gy() {
+function Ky() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function Ky(e) {
-	return await Gy()?.available({
+async function qy(e) {
+	return await Ky()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function qy(e) {
-	return await Gy()?.install({
+async function Jy(e) {
+	return await Ky()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function Jy(e, t, n, r) {
-	let i = Gy();
+function Yy(e, t, n, r) {
+	let i = Ky();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -11069,16 +11072,16 @@ function Jy(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var Yy = 500, Xy = 3, Zy = 20, Qy = 6e4, $y = /* @__PURE__ */ new Set([
+var Xy = 500, Zy = 3, Qy = 20, $y = 6e4, eb = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), eb = (e) => new Promise((t) => setTimeout(t, e)), tb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function nb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), tb = (e) => new Promise((t) => setTimeout(t, e)), nb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function rb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var rb = class {
+var ib = class {
 	context;
 	language;
 	onFailure;
@@ -11090,7 +11093,7 @@ var rb = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, Ky(t).then((t) => {
+		this.context = e, this.language = t, this.onFailure = n, qy(t).then((t) => {
 			t !== "available" && this.fail(new l("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
@@ -11103,8 +11106,8 @@ var rb = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		tb(e) && t !== this.announcement.sender && this.announce(t);
-		let n = tb(e) && this.announcement.isAccepted && nb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		nb(e) && t !== this.announcement.sender && this.announce(t);
+		let n = nb(e) && this.announcement.isAccepted && rb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -11119,21 +11122,21 @@ var rb = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && tb(this.context.store.get()) && this.fail(u(e));
+			this.announcement === t && nb(this.context.store.get()) && this.fail(u(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new Wy((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new Gy((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let i = eb(Yy << r), a = await Jy(e, this.language, n, (e, n) => {
+			let i = tb(Xy << r), a = await Yy(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = a ? r + 1 : 0, r === Xy) return this.fail(new l("speech_failed", a));
+			if (t.finish(), r = a ? r + 1 : 0, r === Zy) return this.fail(new l("speech_failed", a));
 			await i;
 		}
 	}
@@ -11141,7 +11144,7 @@ var rb = class {
 		let { store: n, room: r } = this.context, i = performance.now(), a = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < Qy : a++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < $y : a++ === 0);
 		}, async () => {
 			if (!this.announcement.isAccepted) throw new l("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - i);
@@ -11152,7 +11155,7 @@ var rb = class {
 				language: this.language
 			});
 		}).catch((e) => {
-			E("caption dropped", u(e).code), u(e).code === "forbidden" && this.fail(u(e));
+			D("caption dropped", u(e).code), u(e).code === "forbidden" && this.fail(u(e));
 		});
 	}
 	async repeatRequest(e, t) {
@@ -11161,11 +11164,11 @@ var rb = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = u(e);
-			if (n === Zy || !$y.has(t)) throw e;
-			await eb(Math.max(r, n * 1e3));
+			if (n === Qy || !eb.has(t)) throw e;
+			await tb(Math.max(r, n * 1e3));
 		}
 	}
-}, ib = class {
+}, ab = class {
 	context;
 	own = null;
 	stops = 0;
@@ -11181,26 +11184,26 @@ var rb = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await Ky(e) !== "available" && !await qy(e)) throw new l("speech_unavailable");
-		n === this.stops && (this.own = new rb(this.context, e, t));
+		if (await qy(e) !== "available" && !await Jy(e)) throw new l("speech_unavailable");
+		n === this.stops && (this.own = new ib(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, ab = "sotto data 1", ob = 6e4, sb = 3e4, cb = 12, lb = 64, ub = new TextDecoder("utf-8", {
+}, ob = "sotto data 1", sb = 6e4, cb = 3e4, lb = 12, ub = 64, db = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), db = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function fb({ mls: e }, { label: t, sender: n }, r) {
-	return y(v(ab), e.authenticator, re(v(t)), re(v(n)), r);
+}), fb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function pb({ mls: e }, { label: t, sender: n }, r) {
+	return y(v(ob), e.authenticator, x(v(t)), x(v(n)), r);
 }
-async function pb(e, t, n) {
+async function mb(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(cb)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, lb), r.subarray(lb)];
-	if (!await va(new Uint8Array(db(e, t.sender)?.signatureKey ?? []), fb(e, t, a), i)) throw Error("invalid signature");
-	let o = new T(a), [s, c, l] = [
+		iv: n.take(lb)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, ub), r.subarray(ub)];
+	if (!await va(new Uint8Array(fb(e, t.sender)?.signatureKey ?? []), pb(e, t, a), i)) throw Error("invalid signature");
+	let o = new E(a), [s, c, l] = [
 		o.integer(6),
 		o.bytes16(),
 		o.bytes16()
@@ -11208,20 +11211,20 @@ async function pb(e, t, n) {
 	if (c.length > 128 || o.left > 6e4) throw Error("too large");
 	return {
 		sequence: s,
-		topic: ub.decode(c),
-		to: ub.decode(l),
+		topic: db.decode(c),
+		to: db.decode(l),
 		payload: o.take(o.left)
 	};
 }
-var mb = class {
+var hb = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", v(ab), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", v(ob), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), sb), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), cb), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -11232,45 +11235,45 @@ var mb = class {
 		return new Set(Array.from(this.epochs.get(e)?.members.values() ?? [], ({ participant: e }) => e));
 	}
 	isEarly(e) {
-		return e.length >= 4 && new T(e).integer(4) > this.newest;
+		return e.length >= 4 && new E(e).integer(4) > this.newest;
 	}
 	async seal(e, t, { topic: n, to: r, payload: i }) {
 		let a = this.epochs.get(e);
 		if (!a) throw new l("e2ee_no_key");
-		if (r && !db(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
-		let o = y(b(++this.sequence, 6), re(v(n)), re(v(r)), i), s = await a.mls.sign(fb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(cb));
+		if (r && !fb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
+		let o = y(b(++this.sequence, 6), x(v(n)), x(v(r)), i), s = await a.mls.sign(pb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(lb));
 		return y(b(e, 4), c, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: c
 		}, a.key, y(s, o))));
 	}
 	async open(e, t) {
-		let n = new T(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
+		let n = new E(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await pb(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await mb(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(db(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(fb(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, hb = 59e3, gb = 16, _b = 16 << 20, vb = 6e4;
-async function* yb(e) {
+}, gb = 59e3, _b = 16, vb = 16 << 20, yb = 6e4;
+async function* bb(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? v(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += hb) yield t.subarray(e, e + hb);
+			for (let e = 0; e < t.length; e += gb) yield t.subarray(e, e + gb);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var bb = class {
+var xb = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= gb;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= _b;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new l("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -11281,7 +11284,7 @@ var bb = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: _b }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: vb }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -11296,7 +11299,7 @@ var bb = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), vb);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), yb);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new l("interrupted", t)), this.remove(e);
@@ -11304,35 +11307,35 @@ var bb = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, xb = 8, Sb = new TextDecoder("utf-8", { ignoreBOM: !0 }), Cb = () => crypto.getRandomValues(new Uint8Array(xb));
-function wb(e) {
+}, Sb = 8, Cb = new TextDecoder("utf-8", { ignoreBOM: !0 }), wb = () => crypto.getRandomValues(new Uint8Array(Sb));
+function Tb(e) {
 	let t = v(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new l("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
-	return re(t);
+	return x(t);
 }
-function Tb(e, t) {
+function Eb(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? v(e) : new Uint8Array(e);
 	if (n.length > t) throw new l("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function Eb(e, t) {
+function Db(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function Db(e, t, n) {
+function Ob(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var Ob = class {
+var kb = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new bb();
+	streams = new xb();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -11346,10 +11349,10 @@ var Ob = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		Eb(n, i), wb(e), await this.channels.send({
+		Db(n, i), Tb(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: Tb(t, ob)
+			payload: Eb(t, sb)
 		}, r);
 	}
 	flush() {
@@ -11364,10 +11367,10 @@ var Ob = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new l("bad_request", "a request needs a recipient");
-		let i = Cb(), a = y(i, wb(t), Tb(n, hb)), o;
+		let i = wb(), a = y(i, Tb(t), Eb(n, gb)), o;
 		try {
 			return await new Promise((n, s) => {
-				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + ie(i), (e, r) => {
+				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + re(i), (e, r) => {
 					e === "not_found" ? s(new l(e, `the recipient has no handler for ${t}`)) : e ? s(new l("internal", `the recipient's handler for ${t} failed`)) : n(r);
 				}), this.channels.send({
 					topic: "sotto.request",
@@ -11376,23 +11379,23 @@ var Ob = class {
 				}).catch(s);
 			});
 		} finally {
-			clearTimeout(o), this.pending.delete(e + ie(i));
+			clearTimeout(o), this.pending.delete(e + re(i));
 		}
 	}
 	onRequest(e, t) {
-		return Db(this.requestHandlers, e, t);
+		return Ob(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		Eb(n, r);
-		let i = Cb(), a = (e, ...t) => this.channels.send({
+		Db(n, r);
+		let i = wb(), a = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: y(i, ...t)
 		});
-		await a("stream", wb(e), Tb(t instanceof File ? t.name : "", hb));
+		await a("stream", Tb(e), Eb(t instanceof File ? t.name : "", gb));
 		let { interruptions: o } = this.channels, s = 0;
 		try {
-			for await (let e of yb(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
+			for await (let e of bb(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
 			if (this.channels.interruptions !== o) throw new l("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw a("chunk", b(s + 1, 4)).catch(() => void 0), e;
@@ -11400,7 +11403,7 @@ var Ob = class {
 		await a("chunk", b(s, 4));
 	}
 	onStream(e, t) {
-		return Db(this.streamHandlers, e, t);
+		return Ob(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -11408,13 +11411,13 @@ var Ob = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new T(r), a = i.take(xb);
-		if (t === "sotto.chunk") return this.streams.append(n, ie(a), i.integer(4), i.take(i.left));
-		let [o, s] = [Sb.decode(i.bytes16()), Sb.decode(i.take(i.left))];
-		t === "sotto.response" && this.pending.get(n + ie(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
+		let i = new E(r), a = i.take(Sb);
+		if (t === "sotto.chunk") return this.streams.append(n, re(a), i.integer(4), i.take(i.left));
+		let [o, s] = [Cb.decode(i.bytes16()), Cb.decode(i.take(i.left))];
+		t === "sotto.response" && this.pending.get(n + re(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
-		let l = this.streams.open(n, ie(a));
+		let l = this.streams.open(n, re(a));
 		queueMicrotask(() => c({
 			from: n,
 			name: s,
@@ -11424,26 +11427,26 @@ var Ob = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = Tb(await i?.(r, e) ?? "", hb);
+			o = Eb(await i?.(r, e) ?? "", gb);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
 		await this.channels.send({
 			topic: "sotto.response",
 			to: e,
-			payload: y(t, re(v(a)), o)
+			payload: y(t, x(v(a)), o)
 		}).catch(() => void 0);
 	}
-}, kb = {
+}, Ab = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, Ab = 262144, jb = 16 << 20, Mb = 15e3, Nb = 1e4, Pb = 20;
-function Fb(e) {
+}, jb = 262144, Mb = 16 << 20, Nb = 15e3, Pb = 1e4, Fb = 20;
+function Ib(e) {
 	return new Promise((t) => {
-		setTimeout(t, Pb), e && (e.onbufferedamountlow = t);
+		setTimeout(t, Fb), e && (e.onbufferedamountlow = t);
 	});
 }
-var Ib = class {
+var Lb = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -11460,7 +11463,7 @@ var Ib = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new mb();
+		let e = this.cipher = new hb();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -11473,22 +11476,22 @@ var Ib = class {
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? kb.lossy : kb.reliable, r = performance.now() + Mb, i = t ? 0 : performance.now() + Nb;
+		let n = t ? Ab.lossy : Ab.reliable, r = performance.now() + Nb, i = t ? 0 : performance.now() + Pb;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < i);) {
 				if (performance.now() > r) throw new l("network", "the data channel was not writable within 15 seconds");
-				await Fb(this.channels.get(n));
+				await Ib(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
 		let { interruptions: e } = this;
-		return this.enqueue(kb.reliable, async () => {
-			let t = this.channels.get(kb.reliable), { peer: n } = this.room, r = performance.now() + Mb;
+		return this.enqueue(Ab.reliable, async () => {
+			let t = this.channels.get(Ab.reliable), { peer: n } = this.room, r = performance.now() + Nb;
 			if (t) {
 				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
 					if (performance.now() > r) throw new l("network", "the server did not take the queued data within 15 seconds");
-					await Fb();
+					await Ib();
 				}
 				if (!n || this.room.peer !== n) throw new l("session_gone");
 				if (this.interruptions !== e) throw new l("interrupted", "a failover may have lost queued data");
@@ -11512,8 +11515,8 @@ var Ib = class {
 		if (o.policy === "off") throw new l("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!s) throw new l("e2ee_unsupported");
 		let c = this.obtainChannel(e);
-		if (c?.readyState !== "open" || c.bufferedAmount > Ab) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(ab);
+		if (c?.readyState !== "open" || c.bufferedAmount > jb) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(ob);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new l("e2ee_consent");
 		if (n && this.hasJoiningRecipient(s, u, t.to)) return !1;
 		let f = await s.seal(u, {
@@ -11526,18 +11529,18 @@ var Ib = class {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === kb.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = Ab / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === Ab.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = jb / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + Nb, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await Fb();
+		let n = performance.now() + Pb, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await Ib();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(kb).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(Ab).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await Fb();
+			for (; t.isEarly(e) && performance.now() < i;) await Ib();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -11550,17 +11553,17 @@ var Ib = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(kb.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > jb) {
+		n.startsWith(Ab.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > Mb) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + Mb;
+			let t = performance.now() + Nb;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, Lb = class {
+}, Rb = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -11568,20 +11571,20 @@ var Ib = class {
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Is(e), Fs(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Ls(e), Is(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), Bs(r);
+		this.oHash.update(r), Vs(r);
 	}
 	update(e) {
-		return Ls(this), this.iHash.update(e), this;
+		return Rs(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Ls(this), Fs(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Rs(this), Is(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -11598,31 +11601,31 @@ var Ib = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, Rb = (e, t, n) => new Lb(e, t).update(n).digest();
-Rb.create = (e, t) => new Lb(e, t);
+}, zb = (e, t, n) => new Rb(e, t).update(n).digest();
+zb.create = (e, t) => new Rb(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function zb(e, t, n) {
-	return Is(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Rb(e, n, t);
+function Bb(e, t, n) {
+	return Ls(e), n === void 0 && (n = new Uint8Array(e.outputLen)), zb(e, n, t);
 }
-var Bb = /* @__PURE__ */ Uint8Array.of(0), Vb = /* @__PURE__ */ Uint8Array.of();
-function Hb(e, t, n, r = 32) {
-	Is(e), Ps(r, "length");
+var Vb = /* @__PURE__ */ Uint8Array.of(0), Hb = /* @__PURE__ */ Uint8Array.of();
+function Ub(e, t, n, r = 32) {
+	Ls(e), Fs(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Vb : Fs(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Rb.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Bb[0] = e + 1, c.update(e === 0 ? Vb : l).update(n).update(Bb).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Bs(l, Bb), o.slice(0, r);
+	n === void 0 ? n = Hb : Is(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = zb.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Vb[0] = e + 1, c.update(e === 0 ? Hb : l).update(n).update(Vb).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Vs(l, Vb), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Ub(e, t, n) {
+function Wb(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Wb(e, t, n) {
+function Gb(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Gb = class {
+var Kb = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -11634,27 +11637,27 @@ var Gb = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Vs(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Hs(this.buffer);
 	}
 	update(e) {
-		Ls(this), Fs(e);
+		Rs(this), Is(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = Vs(e);
+				let t = Hs(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Ls(this), Rs(e, this), this.finished = !0;
+		Rs(this), zs(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, Bs(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, Vs(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = Vs(e), s = this.outputLen;
+		let o = Hs(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -11674,7 +11677,7 @@ var Gb = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Kb = /* @__PURE__ */ Uint32Array.from([
+}, qb = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -11683,7 +11686,7 @@ var Gb = class {
 	2600822924,
 	528734635,
 	1541459225
-]), qb = /* @__PURE__ */ Uint32Array.from([
+]), Jb = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -11748,7 +11751,7 @@ var Gb = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), Jb = /* @__PURE__ */ new Uint32Array(64), Yb = class extends Gb {
+]), Yb = /* @__PURE__ */ new Uint32Array(64), Xb = class extends Kb {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -11769,112 +11772,112 @@ var Gb = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Jb[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Yb[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Jb[e - 15], n = Jb[e - 2], r = Hs(t, 7) ^ Hs(t, 18) ^ t >>> 3, i = Hs(n, 17) ^ Hs(n, 19) ^ n >>> 10;
-			Jb[e] = i + Jb[e - 7] + r + Jb[e - 16] | 0;
+			let t = Yb[e - 15], n = Yb[e - 2], r = Us(t, 7) ^ Us(t, 18) ^ t >>> 3, i = Us(n, 17) ^ Us(n, 19) ^ n >>> 10;
+			Yb[e] = i + Yb[e - 7] + r + Yb[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Hs(o, 6) ^ Hs(o, 11) ^ Hs(o, 25), u = l + t + Ub(o, s, c) + qb[e] + Jb[e] | 0, d = (Hs(n, 2) ^ Hs(n, 13) ^ Hs(n, 22)) + Wb(n, r, i) | 0;
+			let t = Us(o, 6) ^ Us(o, 11) ^ Us(o, 25), u = l + t + Wb(o, s, c) + Jb[e] + Yb[e] | 0, d = (Us(n, 2) ^ Us(n, 13) ^ Us(n, 22)) + Gb(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Bs(Jb);
+		Vs(Yb);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), Bs(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), Vs(this.buffer);
 	}
-}, Xb = class extends Yb {
-	A = Kb[0] | 0;
-	B = Kb[1] | 0;
-	C = Kb[2] | 0;
-	D = Kb[3] | 0;
-	E = Kb[4] | 0;
-	F = Kb[5] | 0;
-	G = Kb[6] | 0;
-	H = Kb[7] | 0;
+}, Zb = class extends Xb {
+	A = qb[0] | 0;
+	B = qb[1] | 0;
+	C = qb[2] | 0;
+	D = qb[3] | 0;
+	E = qb[4] | 0;
+	F = qb[5] | 0;
+	G = qb[6] | 0;
+	H = qb[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Zb = /* @__PURE__ */ qs(() => new Xb(), /* @__PURE__ */ Js(1)), { subtle: Qb } = crypto, $b = {
+}, Qb = /* @__PURE__ */ Js(() => new Zb(), /* @__PURE__ */ Ys(1)), { subtle: $b } = crypto, ex = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, ex = {
+}, tx = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, tx = 1, nx = 204800, rx = 7948800, ix = 16, ax = 25, ox = 16, sx = (e, t) => v(`sotto ${e} 1 ${t}`), cx = b(0, 1);
-async function lx(e, t, n) {
-	let r = new T(t);
-	if (r.integer(1) !== $b.identity) throw w();
+}, nx = 1, rx = 204800, ix = 7948800, ax = 16, ox = 25, sx = 16, cx = (e, t) => v(`sotto ${e} 1 ${t}`), lx = b(0, 1);
+async function ux(e, t, n) {
+	let r = new E(t);
+	if (r.integer(1) !== ex.identity) throw T();
 	let i = r.bytes16(), a = r.integer(1);
-	if (a < 1 || a > 5) throw w();
+	if (a < 1 || a > 5) throw T();
 	let o = Array.from({ length: a }, () => r.bytes16()), s = r.bytes16();
 	r.end();
-	let c = await _s(o, e.roots, n);
+	let c = await vs(o, e.roots, n);
 	if (!c?.names.includes(e.domain)) throw new l("untrusted", "certificate not trusted for the domain");
-	if (!await ms(c, y(sx(e.service, "identity"), cx, i), s)) throw new l("untrusted", "invalid identity signature");
-	let u = new T(i);
-	if (u.integer(1) !== tx) throw w();
+	if (!await hs(c, y(cx(e.service, "identity"), lx, i), s)) throw new l("untrusted", "invalid identity signature");
+	let u = new E(i);
+	if (u.integer(1) !== nx) throw T();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw w();
+		if (m.has(e)) throw T();
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new l("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > rx) throw new l("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > ix) throw new l("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await ae(i),
+		hash: await ie(i),
 		until: p * 1e3,
 		keys: m,
 		chain: o
 	};
 }
-async function ux(e) {
-	if (e.keys.has(1) && await Oc()) return {
+async function dx(e) {
+	if (e.keys.has(1) && await kc()) return {
 		suite: 1,
-		kem: wc
+		kem: Tc
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: yc
+		kem: bc
 	};
 	throw new l("untrusted", "no common cipher suite");
 }
-async function dx(e, t, n) {
-	let r = await n.generate(), i = y(b($b.open, 1), b(tx, 1), b(t, 2), e.hash), { enc: a, context: o } = await bs(n, vs, e.keys.get(t), y(sx(e.service, "open"), cx, i)), s = y(i, re(a), re(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function fx(e, t, n) {
+	let r = await n.generate(), i = y(b(ex.open, 1), b(nx, 1), b(t, 2), e.hash), { enc: a, context: o } = await xs(n, ys, e.keys.get(t), y(cx(e.service, "open"), lx, i)), s = y(i, x(a), x(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => fx(e.service, n, r, c, s, t)
+		finish: (t) => px(e.service, n, r, c, s, t)
 	};
 }
-async function fx(e, t, n, r, i, a) {
-	let o = new T(a);
-	if (o.integer(1) !== $b.accept) throw w();
-	let s = o.take(ix), c = o.bytes16(), u = o.take(32);
+async function px(e, t, n, r, i, a) {
+	let o = new E(a);
+	if (o.integer(1) !== ex.accept) throw T();
+	let s = o.take(ax), c = o.bytes16(), u = o.take(32);
 	o.end();
-	let d = await px(e, r, await (await xs(t, ys, n, c, y(sx(e, "accept"), cx, await ae(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
-	if (!x(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
-	return new mx(e, s, d.binding, d.toService, d.toClient);
+	let d = await mx(e, r, await (await Ss(t, bs, n, c, y(cx(e, "accept"), lx, await ie(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
+	if (!S(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
+	return new hx(e, s, d.binding, d.toService, d.toClient);
 }
-async function px(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ae(y(sx(e, "transcript"), cx, ...a)), s = zb(Zb, n, t);
+async function mx(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ie(y(cx(e, "transcript"), lx, ...a)), s = Bb(Qb, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Hb(Zb, s, y(sx(e, t), cx, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Qb.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Ub(Qb, s, y(cx(e, t), lx, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await $b.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -11887,7 +11890,7 @@ async function px(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var mx = class {
+var hx = class {
 	id;
 	binding;
 	service;
@@ -11899,17 +11902,17 @@ var mx = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b($b.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + ox > nx) throw new l("too_large");
-		return y(t, new Uint8Array(await Qb.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(ex.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + sx > rx) throw new l("too_large");
+		return y(t, new Uint8Array(await $b.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, ax);
-		if (!x(t, y(b($b.data, 1), this.id, b(this.came++, 8)))) throw w();
+		let t = e.slice(0, ox);
+		if (!S(t, y(b(ex.data, 1), this.id, b(this.came++, 8)))) throw T();
 		try {
-			return new Uint8Array(await Qb.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(ax)));
+			return new Uint8Array(await $b.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(ox)));
 		} catch {
-			throw w();
+			throw T();
 		}
 	}
 	parameters(e, t, n) {
@@ -11919,21 +11922,21 @@ var mx = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(sx(this.service, "frame"), cx, b(e, 1), n)
+			additionalData: y(cx(this.service, "frame"), lx, b(e, 1), n)
 		};
 	}
 };
-function hx(e) {
+function gx(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var gx = 2e4, _x = 6e4, vx = 33e5, yx = class extends l {
+var _x = 2e4, vx = 6e4, yx = 33e5, bx = class extends l {
 	reason;
 	constructor(e) {
-		super(e === ex.busy ? "busy" : e === ex.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === tx.busy ? "busy" : e === tx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, bx = class {
+}, xx = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -11961,7 +11964,7 @@ var gx = 2e4, _x = 6e4, vx = 33e5, yx = class extends l {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === $b.reset) throw new yx(t[t.length - 1] ?? 0);
+		if (t[0] === ex.reset) throw new bx(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new l("sealed", "unexpected frame type");
 		return t;
 	}
@@ -11972,7 +11975,7 @@ var gx = 2e4, _x = 6e4, vx = 33e5, yx = class extends l {
 	close() {
 		this.socket.close();
 	}
-}, xx = class {
+}, Sx = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -11986,7 +11989,7 @@ var gx = 2e4, _x = 6e4, vx = 33e5, yx = class extends l {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < vx;
+		return !this.over && Date.now() - this.since < yx;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -11994,7 +11997,7 @@ var gx = 2e4, _x = 6e4, vx = 33e5, yx = class extends l {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(hx(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(gx(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -12005,14 +12008,14 @@ var gx = 2e4, _x = 6e4, vx = 33e5, yx = class extends l {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect($b.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), _x));
+				let e = await this.session.open(await this.frames.expect(ex.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), vx));
 			}
 		} catch (e) {
 			this.end(e instanceof l ? e : new l("sealed", String(e)));
 		}
 	}
-}, Sx = class {
+}, Cx = class {
 	way;
 	peer = null;
 	line = null;
@@ -12033,11 +12036,11 @@ var gx = 2e4, _x = 6e4, vx = 33e5, yx = class extends l {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + gx;
+		let n = Date.now() + _x;
 		for (let r = 0;; r++) {
-			let i = await wx(n, this.open()), a = i.received;
+			let i = await Tx(n, this.open()), a = i.received;
 			try {
-				return await wx(n, i.ask(typeof e == "function" ? await e() : e));
+				return await Tx(n, i.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof l && e.code === "network" && i.received === a && i.end(new l("interrupted", "no response")), !t || r > 0 || !(e instanceof l) || e.code !== "interrupted") throw e;
 			}
@@ -12054,33 +12057,33 @@ var gx = 2e4, _x = 6e4, vx = 33e5, yx = class extends l {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof yx) || t.reason !== ex.identity || e > 0) throw t;
+			if (!(t instanceof bx) || t.reason !== tx.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new bx(o);
-			await wx(Date.now() + gx, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([$b.identify])), this.peer = await lx(n, await e.expect($b.identity), Date.now()));
-			let { suite: t, kem: a } = await ux(this.peer), s = await dx(this.peer, t, a);
+			let e = new xx(o);
+			await Tx(Date.now() + _x, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([ex.identify])), this.peer = await ux(n, await e.expect(ex.identity), Date.now()));
+			let { suite: t, kem: a } = await dx(this.peer), s = await fx(this.peer, t, a);
 			e.send(s.frame);
-			let c = new xx(e, await s.finish(await e.expect($b.accept)), i);
+			let c = new Sx(e, await s.finish(await e.expect(ex.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function Cx(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new bx(n(e, t));
+async function wx(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new xx(n(e, t));
 	try {
-		return await wx(Date.now() + gx, r.opened().then(() => (r.send(new Uint8Array([$b.identify])), r.expect($b.identity))));
+		return await Tx(Date.now() + _x, r.opened().then(() => (r.send(new Uint8Array([ex.identify])), r.expect(ex.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function wx(e, t) {
+async function Tx(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new l("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -12091,15 +12094,15 @@ async function wx(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function Tx(e) {
+function Ex(e) {
 	return e.startsWith("b_");
 }
-var Ex = class extends l {}, Dx = class {
+var Dx = class extends l {}, Ox = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Sx({
+		this.domain = e.domain, this.asking = new Cx({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -12117,9 +12120,9 @@ var Ex = class extends l {}, Dx = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw Ox(r);
+			throw kx(r);
 		}
-		throw Ox({
+		throw kx({
 			status: r,
 			headers: i,
 			body: a
@@ -12133,16 +12136,16 @@ var Ex = class extends l {}, Dx = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = _l());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = vl());
 		let s = await this.asking.ask(async () => {
-			let a = r && await gl(r, {
+			let a = r && await _l(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: _l(),
+				id: vl(),
 				method: e,
 				path: t,
 				headers: {
@@ -12159,37 +12162,37 @@ var Ex = class extends l {}, Dx = class {
 		};
 	}
 };
-function Ox({ headers: e, body: t }) {
+function kx({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: i = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new Ex(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new Dx(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var kx = 16, Ax = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await ae(y(v(e), b(0, 1), t))).subarray(0, kx))));
-async function jx(e) {
-	return (await Ax(e)).join(".");
+var Ax = 16, jx = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => C((await ie(y(v(e), b(0, 1), t))).subarray(0, Ax))));
+async function Mx(e) {
+	return (await jx(e)).join(".");
 }
-function Mx(e) {
-	return Nx(e, async (e, t) => t);
+function Nx(e) {
+	return Px(e, async (e, t) => t);
 }
-async function Nx({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Px(e, n) : e, c = new Dx(s, r, i);
+async function Px({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Fx(e, n) : e, c = new Ox(s, r, i);
 	try {
-		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(w(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await jx(s),
+				fingerprint: await Mx(s),
 				basis: o
 			},
-			keys: n.map(C),
+			keys: n.map(w),
 			clockOffsetMs: r
 		});
 	} finally {
 		c.close();
 	}
 }
-async function Px(e, t) {
-	let n = await Ax(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function Fx(e, t) {
+	let n = await jx(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new l("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -12197,12 +12200,12 @@ async function Px(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function Fx(e) {
-	let t = await Ix(e);
+async function Ix(e) {
+	let t = await Lx(e);
 	if (t?.pin === "differs") throw new l("identity_changed");
 	return t?.service ?? null;
 }
-async function Ix(e) {
+async function Lx(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -12215,15 +12218,15 @@ async function Ix(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new l("network", `status ${t.status}`);
-	return Lx(Rx(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	return Rx(zx(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function Lx(e, t) {
+async function Rx(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await Bx(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await Vx(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -12237,30 +12240,30 @@ async function Lx(e, t) {
 		pinned: i
 	};
 }
-function Rx(e) {
+function zx(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new l("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => C(String(e)))
+		roots: n.map((e) => w(String(e)))
 	};
 }
-function zx(e, t) {
-	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
+function Bx(e, t) {
+	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => S(e, t)));
 }
-async function Bx({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Vx(await ae(e))))];
+async function Vx({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => Hx(await ie(e))))];
 }
-function Vx(e) {
-	return ie(e).toUpperCase().replace(/..(?=.)/g, "$&:");
+function Hx(e) {
+	return re(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function Hx(e, t) {
-	let n = await Nx(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function Ux(e, t) {
+	let n = await Px(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: i } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!i) throw new l("no_keys");
 		return {
-			...Rx(i),
+			...zx(i),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -12268,10 +12271,10 @@ async function Hx(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await Cx(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await wx(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await lx({
+			chain: (await ux({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -12282,9 +12285,9 @@ async function Hx(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function Ux(e, t) {
+function Wx(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await Fx((e, t) => fetch(n + String(e), t));
+		let e = await Ix((e, t) => fetch(n + String(e), t));
 		if (!e) throw new l("no_accounts");
 		return {
 			known: e,
@@ -12295,14 +12298,14 @@ function Ux(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => Mx(await r()),
-		fetchKmsTrust: async (e) => Hx(await r(), e)
+		fetchIssuer: async () => Nx(await r()),
+		fetchKmsTrust: async (e) => Ux(await r(), e)
 	};
 }
-function Wx(e, t) {
+function Gx(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function Gx(e, t = e) {
+function Kx(e, t = e) {
 	if (e.readyState === "ended") throw new Ne("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
@@ -12315,7 +12318,7 @@ function Gx(e, t = e) {
 	}, 100);
 	return n;
 }
-var Kx = class extends Fe {
+var qx = class extends Fe {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -12328,13 +12331,13 @@ var Kx = class extends Fe {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: Gx(r),
+			device: Kx(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => Gx(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => Kx(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -12346,8 +12349,8 @@ var Kx = class extends Fe {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				Wx(e, t.kind);
-				let n = Gx(e, t);
+				Gx(e, t.kind);
+				let n = Kx(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -12361,26 +12364,26 @@ var Kx = class extends Fe {
 	}
 };
 // sdk/src/origin.ts
-function qx(e) {
+function Jx(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof l) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new l("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new l("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/speakerpool.ts
-var Jx = 8, Yx = [], Xx = /* @__PURE__ */ new Set(), Zx = () => Yx.shift() ?? document.createElement("audio");
-function Qx(e) {
+var Yx = 8, Xx = [], Zx = /* @__PURE__ */ new Set(), Qx = () => Xx.shift() ?? document.createElement("audio");
+function $x(e) {
 	if (Be() === "safari" && Ve()) {
-		for (; e && Yx.length < Jx;) Yx.push(document.createElement("audio"));
-		for (let t of [...Xx, ...Yx]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
+		for (; e && Xx.length < Yx;) Xx.push(document.createElement("audio"));
+		for (let t of [...Zx, ...Xx]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
 	}
 }
-Oy(() => Qx(Te("speaker")));
+ky(() => $x(Te("speaker")));
 // src/lib/meeting/audio.ts
-var $x = [
+var eS = [
 	523.25,
 	659.25,
 	783.99
-], eS = 1400, tS = 1e3, nS = class {
+], tS = 1400, nS = 1e3, rS = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -12390,7 +12393,7 @@ var $x = [
 		this.holder = e, this.blocked = t;
 	}
 	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), Xx.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), Zx.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
 		for (let [t, n] of e) {
 			let e = this.sinks.get(t) ?? this.add(t);
 			this.tracks.get(e) !== n && this.attachTrack(e, n);
@@ -12405,49 +12408,49 @@ var $x = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		Qx(e), Ve() && await document.createElement("audio").setSinkId(e), Ee("speaker", e), await Promise.all([...this.sinks.values()].map((e) => iS(e)));
+		$x(e), Ve() && await document.createElement("audio").setSinkId(e), Ee("speaker", e), await Promise.all([...this.sinks.values()].map((e) => aS(e)));
 	}
 	async updateSpeaker() {
 		let e = (await He()).speaker.some((e) => e.id === Te("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => iS(t, e)));
+		await Promise.all([...this.sinks.values()].map((t) => aS(t, e)));
 	}
-	async chime(e = $x) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = Zx();
-		await iS(r);
+	async chime(e = eS) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = Qx();
+		await aS(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, eS)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, tS)), r.srcObject = null, await t.close();
 	}
 	add(e) {
-		let t = Zx();
-		return Xx.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+		let t = Qx();
+		return Zx.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await iS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await aS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	replayLater(e) {
 		setTimeout(() => {
 			e.paused && this.tracks.get(e)?.readyState === "live" && (document.hidden || this.play(e), e.paused && this.replayLater(e));
-		}, tS);
+		}, nS);
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, rS = /* @__PURE__ */ new WeakMap();
-async function iS(e, t = !0) {
+}, iS = /* @__PURE__ */ new WeakMap();
+async function aS(e, t = !0) {
 	if (!Ve()) return;
-	let n = Promise.resolve(rS.get(e)).then(() => {
+	let n = Promise.resolve(iS.get(e)).then(() => {
 		let n = t ? Te("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	rS.set(e, n), await n, rS.get(e) !== n && await rS.get(e);
+	iS.set(e, n), await n, iS.get(e) !== n && await iS.get(e);
 }
 // sdk/src/playback.ts
-var aS = (e, t) => `${e}/${t}`, oS = class extends nS {
+var oS = (e, t) => `${e}/${t}`, sS = class extends rS {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -12461,7 +12464,7 @@ var aS = (e, t) => `${e}/${t}`, oS = class extends nS {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, aS(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, oS(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
@@ -12469,7 +12472,7 @@ var aS = (e, t) => `${e}/${t}`, oS = class extends nS {
 	}
 };
 // sdk/src/trackstats.ts
-function sS(e, t) {
+function cS(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -12488,7 +12491,7 @@ function sS(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function cS(e, t) {
+function lS(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -12497,15 +12500,15 @@ function cS(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var lS = [
+var uS = [
 	"microphone",
 	"camera",
 	"screen"
-], uS = 1e3;
-function dS(e, t = [...lS, "screen-audio"]) {
+], dS = 1e3;
+function fS(e, t = [...uS, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var fS = class {
+var pS = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -12514,45 +12517,45 @@ var fS = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: i, publishing: a } = this.parts;
-		dS(e, n ? ["screen"] : lS), Wx(t, e === "microphone" ? "audio" : "video"), n && Wx(n, "audio");
+		fS(e, n ? ["screen"] : uS), Gx(t, e === "microphone" ? "audio" : "video"), n && Gx(n, "audio");
 		for (let t of n ? [e, "screen-audio"] : [e]) if (!qe(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
 		let o = n ? [t, n] : [t];
 		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new l("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		dS(e, lS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		fS(e, uS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		dS(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		fS(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: i } = this.parts;
-		if (dS(t), n && !qe(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
+		if (fS(t), n && !qe(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
 		let a = this.subscribing.then(async () => {
-			this.subscriptions.set(aS(e, t), n), i.subscribe();
+			this.subscriptions.set(oS(e, t), n), i.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && i.peer && await i.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = a.catch(() => void 0), await a;
 	}
 	setVolume(e, t, n) {
-		if (dS(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(aS(e, t), n), this.parts.playback.applyVolumes();
+		if (fS(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(oS(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		dS(t);
+		fS(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = cS(n, r);
-		await new Promise((e) => setTimeout(e, uS));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? sS(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = lS(n, r);
+		await new Promise((e) => setTimeout(e, dS));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? cS(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = qe(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(aS(e, t)) ?? this.parts.autoSubscribe;
+		let t = qe(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(oS(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	handleEnded(e) {
@@ -12585,11 +12588,11 @@ var fS = class {
 	}
 };
 // sdk/src/meeting.ts
-async function pS(e) {
-	let t = new mS(e);
+async function mS(e) {
+	let t = new hS(e);
 	return await t.join(), t;
 }
-var mS = class {
+var hS = class {
 	tracks;
 	data;
 	captions;
@@ -12613,7 +12616,7 @@ var mS = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: d, subscribe: f, dispatch: p } = Ay(yn(n, "en"), bn);
+		let { get: d, subscribe: f, dispatch: p } = jy(yn(n, "en"), bn);
 		this.store = {
 			get: d,
 			subscribe: f,
@@ -12621,11 +12624,11 @@ var mS = class {
 		}, p({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new Kx((e) => void this.tracks.handleEnded(e));
+		}), this.media = new qx((e) => void this.tracks.handleEnded(e));
 		let m = navigator.mediaCapabilities;
 		this.publishing = new Ye(this.store, this.media, {
 			codec: s,
-			scalability: Dy(s, m?.encodingInfo.bind(m)),
+			scalability: Oy(s, m?.encodingInfo.bind(m)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -12635,11 +12638,11 @@ var mS = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), ct(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new oS(this.speakers, this.store), this.stay = new Ty(this.store, this.publishing, this.sinks, {
+		}), ct(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new sS(this.speakers, this.store), this.stay = new Ey(this.store, this.publishing, this.sinks, {
 			socket: De(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: Ux(e, u),
+			identity: Wx(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -12650,31 +12653,31 @@ var mS = class {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, uy), this.tracks = new fS({
+		}, dy), this.tracks = new pS({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new ib({
+		}), this.captions = new ab({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.channels = new Ib(this.store, this.stay, a), this.data = new Ob(this.channels), f((e) => {
-			this.draw(e), By(e.screen === "meeting"), this.emit("change", this);
+		}), this.channels = new Lb(this.store, this.stay, a), this.data = new kb(this.channels), f((e) => {
+			this.draw(e), Vy(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new Py((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new Fy((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
-		ky(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
+		Ay(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(qx(this.server));
+			await this.stay.enter().catch(Jx(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -12738,7 +12741,7 @@ var mS = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return gS(this.store.get());
+		return _S(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -12760,7 +12763,7 @@ var mS = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = hS(t, n), i = new jy(e, (t) => {
+		let r = gS(t, n), i = new My(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -12768,7 +12771,7 @@ var mS = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Fn(this.store.get()), hS(e, t))?.track ?? null;
+		return this.find(Fn(this.store.get()), gS(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -12795,7 +12798,7 @@ var mS = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", gS(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", _S(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -12818,7 +12821,7 @@ var mS = class {
 		let t = Fn(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(My(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(Ny(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -12832,35 +12835,35 @@ var mS = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: mS,
-	Tracks: fS,
-	DataExchange: Ob,
-	Captions: ib
+	Meeting: hS,
+	Tracks: pS,
+	DataExchange: kb,
+	Captions: ab
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var hS = (e, t) => t === "screen" ? `${e}/screen` : e, gS = ({ link: e, media: t }) => ({
+var gS = (e, t) => t === "screen" ? `${e}/screen` : e, _S = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function _S({ server: e, room: t, hostToken: n }) {
-	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(qx(e))).hostToken;
+async function vS({ server: e, room: t, hostToken: n }) {
+	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(Jx(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var vS = {
+var yS = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, yS = 18e5, bS = class {
+}, bS = 18e5, xS = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < yS || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < bS || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -12875,8 +12878,8 @@ var vS = {
 			at: Date.now()
 		});
 	}
-}, xS = (e) => Math.min(6e4, 1e3 * e / 3);
-function SS(e, t, n = globalThis) {
+}, SS = (e) => Math.min(6e4, 1e3 * e / 3);
+function CS(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -12888,7 +12891,7 @@ function SS(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var CS = 100, wS = 20, TS = class {
+var wS = 100, TS = 20, ES = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -12906,7 +12909,7 @@ var CS = 100, wS = 20, TS = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === CS) {
+		if (!this.collecting || this.collecting.uris.length === wS) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -12916,7 +12919,7 @@ var CS = 100, wS = 20, TS = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, wS)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, TS)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -12925,25 +12928,25 @@ var CS = 100, wS = 20, TS = class {
 		}
 	}
 };
-function ES(e, t) {
-	let n = new TS(`kms://${e}/keys/`, async (e) => {
+function DS(e, t) {
+	let n = new ES(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function DS(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new TS(n, async (e) => {
+function OS(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new ES(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
-			resourceIds: S(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
-		}), i = new Set(ie(C(String(n))).match(/.{32}/g));
+			resourceIds: C(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
+		}), i = new Set(re(w(String(n))).match(/.{32}/g));
 		return new Map(e.filter((e) => i.has(r(e))).map((e) => [e, !0]));
 	});
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var OS = {
+var kS = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -12953,7 +12956,7 @@ var OS = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, kS = class {
+}, AS = class {
 	caller;
 	asking;
 	fetchKey;
@@ -12961,7 +12964,7 @@ var OS = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = DS(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = ES(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Sx({
+		this.caller = n, this.markDirect = OS(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = DS(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Cx({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -12974,16 +12977,16 @@ var OS = {
 		});
 	}
 	async createKeys(e, t) {
-		return PS(await this.ask("create", "/keys", {
+		return FS(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return FS((await this.ask("retrieve", e)).key);
+		return IS((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
-		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = C(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
+		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = w(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
 		return i.fill(0), {
 			resourceUri: n,
 			key: a,
@@ -12991,12 +12994,12 @@ var OS = {
 		};
 	}
 	async bindKey(e, t) {
-		return FS((await this.ask("update", e, { resourceUri: t })).key);
+		return IS((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...jS(t),
+			...MS(t),
 			more: !0
 		}));
 	}
@@ -13009,7 +13012,7 @@ var OS = {
 			after: t
 		} : n);
 		return {
-			...jS(r),
+			...MS(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -13017,7 +13020,7 @@ var OS = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return PS(await this.ask("retrieve", `${e}/keys`, t));
+		return FS(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -13059,13 +13062,13 @@ var OS = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: _l(),
+			requestId: vl(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new l(n, r);
-		return String(AS(t).output);
+		return String(jS(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -13074,10 +13077,10 @@ var OS = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = jS(e), n = [...t.authorizations];
+		let t = MS(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = jS(e).authorizations;
-			if (n.push(...i), n.length > MS) throw new l("internal", `more than ${MS} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = MS(e).authorizations;
+			if (n.push(...i), n.length > NS) throw new l("internal", `more than ${NS} users`);
 			r = e.more && i.length > 0;
 		}
 		return {
@@ -13102,10 +13105,10 @@ var OS = {
 	}
 	async send(e) {
 		let t = {
-			requestId: _l(),
+			requestId: vl(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), AS(await this.reach(t))) : AS(n);
+		return n.status === 499 ? (this.asking.close(), jS(await this.reach(t))) : jS(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -13117,8 +13120,8 @@ var OS = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await hl(n, e.session.binding)), o = await e.ask({
-			requestId: _l(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = C(await gl(n, e.session.binding)), o = await e.ask({
+			requestId: vl(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -13130,23 +13133,23 @@ var OS = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", AS(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", jS(o), this.shown = i;
 	}
 };
-function AS(e) {
+function jS(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new l(i ?? OS[t] ?? "internal", n.slice(r.length));
+	throw new l(i ?? kS[t] ?? "internal", n.slice(r.length));
 }
-var jS = (e) => ({
-	...NS,
+var MS = (e) => ({
+	...PS,
 	...e.resource
-}), MS = 5e4, NS = {
+}), NS = 5e4, PS = {
 	keyUris: [],
 	authorizations: []
-}, PS = (e) => Promise.all((e.keys ?? []).map(FS));
-async function FS(e) {
+}, FS = (e) => Promise.all((e.keys ?? []).map(IS));
+async function IS(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -13154,7 +13157,7 @@ async function FS(e) {
 	};
 }
 // src/lib/account/pending.ts
-var IS = class {
+var LS = class {
 	host;
 	device = null;
 	reserved = null;
@@ -13166,10 +13169,10 @@ var IS = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await fl(), this.reserved;
+		return this.reserved ??= await pl(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await fl(), await this.host.vault.put("signIn", this.device);
+		this.withheld = null, this.device = this.reserved ?? await pl(), await this.host.vault.put("signIn", this.device);
 	}
 	async post(e, t, n = !1) {
 		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new l("flow_expired");
@@ -13187,7 +13190,7 @@ var IS = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, LS = "/v1/session/wipe", RS = class {
+}, RS = "/v1/session/wipe", zS = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -13212,20 +13215,20 @@ var IS = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", LS, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", RS, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", LS, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", RS, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, zS = 1e4, BS = 2e3, VS = 6e5, HS = 1500, US = /^\/api\/v1\/(?!messaging\/(?!phone))/, WS = class {
+}, BS = 1e4, VS = 2e3, HS = 6e5, US = 1500, WS = /^\/api\/v1\/(?!messaging\/(?!phone))/, GS = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = vS;
+	state = yS;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -13238,10 +13241,10 @@ var IS = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new bS();
+	enrollment = new xS();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new RS({
+		this.with = e, this.wipe = new zS({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -13253,7 +13256,7 @@ var IS = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new IS({
+		}, this.pendingSignIn = new LS({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -13273,7 +13276,7 @@ var IS = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await fl(), r = {
+		let n = await pl(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -13290,7 +13293,7 @@ var IS = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await fl(), r = {
+		let n = await pl(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -13360,7 +13363,7 @@ var IS = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await GS(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await KS(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -13371,18 +13374,18 @@ var IS = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await GS(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Vx(C(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await KS(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Hx(w(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !US.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !WS.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
-			dpop: await gl(a, {
+			dpop: await _l(a, {
 				method: e,
 				url: o,
 				token: i.cloudToken,
@@ -13392,13 +13395,13 @@ var IS = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + VS ? null : xl(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + HS ? null : Sl(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return Mx(await this.describeIssuerSource(e));
+		return Nx(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return Hx(await this.describeIssuerSource(e), t);
+		return Ux(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -13411,7 +13414,7 @@ var IS = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < zS)) {
+		if (!(Date.now() - this.checked < BS)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -13429,7 +13432,7 @@ var IS = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < BS)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < VS)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -13466,7 +13469,7 @@ var IS = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new l("no_keys");
-		let r = new kS(Rx(n), this.with.origin, t, this.with.connect);
+		let r = new AS(zx(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -13480,26 +13483,26 @@ var IS = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await Ix(this.with.fetch);
+		let e = await Lx(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new l("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await Bx(t),
+				offered: await Vx(t),
 				isPinned: !0
 			}
 		}), new l("identity_changed");
 		let i = await this.with.vault.get("trust");
-		this.known || this.trust(i ?? t), n === "matches" && i && zx(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await Bx(this.known) });
+		this.known || this.trust(i ?? t), n === "matches" && i && Bx(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await Vx(this.known) });
 		let a = this.known;
-		return zx(a, t) || await this.doubt(await Bx(a), t), this.show({ service: "there" }), a;
+		return Bx(a, t) || await this.doubt(await Vx(a), t), this.show({ service: "there" }), a;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await Bx(t)
+			offered: await Vx(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -13510,7 +13513,7 @@ var IS = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed || this.state.unverifiedService) throw new l("identity_changed");
-		return this.identity ??= new Dx(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new Ox(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -13526,7 +13529,7 @@ var IS = class {
 		}
 	}
 	async refreshIfReachable() {
-		let e = HS - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = US - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
 			await Promise.race([this.fresh().catch(() => void 0), new Promise((n) => {
@@ -13545,7 +13548,7 @@ var IS = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof Ex ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof Dx ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		}));
 	}
@@ -13561,18 +13564,18 @@ var IS = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (Tx(e.user.id)) return KS(await this.request("POST", "/v1/session/key", {
+		if (Ex(e.user.id)) return qS(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return KS(await this.request("POST", a, {
+		return qS(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(KS(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(qS(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -13599,18 +13602,18 @@ var IS = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - xS(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - SS(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), zS), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), BS), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await jx(e) : ""
+			fingerprint: e ? await Mx(e) : ""
 		};
 	}
 	show(e) {
@@ -13619,8 +13622,8 @@ var IS = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, GS = (e) => Promise.all(e.map(async (e) => S(await ae(e))));
-function KS(e, t, n) {
+}, KS = (e) => Promise.all(e.map(async (e) => C(await ie(e))));
+function qS(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -13629,17 +13632,17 @@ function KS(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function qS(e, t, n = {}) {
+async function JS(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function JS(e) {
-	return new TextDecoder().decode(C(e.split(".")[1] ?? "")).includes("\"unc\":");
+function YS(e) {
+	return new TextDecoder().decode(w(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var YS = class {
+var XS = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -13647,8 +13650,8 @@ var YS = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !JS(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await qS(await this.host.keys(), "get-sign-in");
+		if (!e || !YS(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await JS(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => u(e).code);
@@ -13666,7 +13669,7 @@ var YS = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => qS(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
+		if (!await this.useConfirmer((e) => JS(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -13680,7 +13683,7 @@ var YS = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await qS(r, "get-sign-in")).waiting === 0) continue;
+				if ((await JS(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -13692,7 +13695,7 @@ var YS = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, XS = class {
+}, ZS = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -13736,7 +13739,7 @@ var YS = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, ZS = "/api/v1/messaging", QS = 65536, $S = 1e4, eC = 1e3, tC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), nC = (e) => e.slice(e.lastIndexOf("@") + 1), rC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, iC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), aC = 3e3, oC = 5e3, sC = (e, t) => `${e}/${t}`, cC = class {
+}, QS = "/api/v1/messaging", $S = 65536, eC = 1e4, tC = 1e3, nC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), rC = (e) => e.slice(e.lastIndexOf("@") + 1), iC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, aC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), oC = 3e3, sC = 5e3, cC = (e, t) => `${e}/${t}`, lC = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -13755,17 +13758,17 @@ var YS = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: sC(e, t),
+			key: cC(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < aC || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < oC || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(sC(e, t))?.keys() ?? []];
+		return [...this.typists.get(cC(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -13810,13 +13813,13 @@ var YS = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = sC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), oC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = cC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), sC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, lC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, uC = new Map(Object.entries({
+}, uC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, dC = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -13838,23 +13841,23 @@ var YS = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function dC(e) {
-	return [...e.normalize("NFKD").replace(lC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => uC.get(e) ?? e).join("").toLowerCase();
-}
 function fC(e) {
-	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !dC(e);
+	return [...e.normalize("NFKD").replace(uC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => dC.get(e) ?? e).join("").toLowerCase();
 }
-var pC = class {
+function pC(e) {
+	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !fC(e);
+}
+var mC = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = dC(t);
+		let n = fC(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(dC(e))?.size ?? 0) > 1 || fC(e);
+		return (this.bearers.get(fC(e))?.size ?? 0) > 1 || pC(e);
 	}
-}, mC = 3e4, hC = 1e3, gC = 4e3, _C = 6, vC = /* @__PURE__ */ new Set([
+}, hC = 3e4, gC = 1e3, _C = 4e3, vC = 6, yC = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -13864,19 +13867,19 @@ var pC = class {
 	"browser_storage",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => u(e).code === t, yC = (e) => vC.has(u(e).code);
-function bC(e) {
-	return Math.min(200 * 2 ** e, gC) * (.5 + Math.random() / 2);
+]), Z = (e, t) => u(e).code === t, bC = (e) => yC.has(u(e).code);
+function xC(e) {
+	return Math.min(200 * 2 ** e, _C) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!yC(e) || t + 1 === _C) throw e;
-		await new Promise((e) => setTimeout(e, bC(t)));
+		if (!bC(e) || t + 1 === vC) throw e;
+		await new Promise((e) => setTimeout(e, xC(t)));
 	}
 }
-var xC = class {
+var SC = class {
 	backend;
 	nonce = "";
 	onOverdue;
@@ -13884,7 +13887,7 @@ var xC = class {
 		this.backend = e;
 	}
 	watchRequest(e) {
-		let t = setTimeout(() => this.onOverdue?.(), hC);
+		let t = setTimeout(() => this.onOverdue?.(), gC);
 		return e.finally(() => clearTimeout(t));
 	}
 	call(e, t, n) {
@@ -13902,8 +13905,8 @@ var xC = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + ZS + t, {
-			signal: AbortSignal.timeout(mC),
+		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + QS + t, {
+			signal: AbortSignal.timeout(hC),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -13925,7 +13928,7 @@ var xC = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, ZS + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, QS + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -13935,22 +13938,22 @@ var xC = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, SC = "@xmpp.invalid", CC = 256, wC = (e) => e.endsWith(SC);
-function TC(e) {
+}, CC = "@xmpp.invalid", wC = 256, TC = (e) => e.endsWith(CC);
+function EC(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${SC}`;
-	return n.length > CC ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${CC}`;
+	return n.length > wC ? "" : n;
 }
-function EC(e) {
+function DC(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return wC(e) && TC(t) === e ? t : "";
+		return TC(e) && EC(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function DC(e) {
+function OC(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -13958,17 +13961,17 @@ function DC(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var OC = 200, kC = 320, AC = 16, jC = 5e3, MC = class {
+var kC = 200, AC = 320, jC = 16, MC = 5e3, NC = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new pC();
+	namesakes = new mC();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${nC(e.backend.account)}`;
+		this.services = e, this.suffix = `@${rC(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -13977,13 +13980,13 @@ var OC = 200, kC = 320, AC = 16, jC = 5e3, MC = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= kC && !wC(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(EC).map((e) => ({
+		let t = e.filter((e) => e.length <= AC && !TC(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(DC).map((e) => ({
 			account: e,
-			name: EC(e),
+			name: DC(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += OC) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + OC)))));
+		for (let e = 0; e < t.length; e += kC) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + kC)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -14005,8 +14008,8 @@ var OC = 200, kC = 320, AC = 16, jC = 5e3, MC = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += OC) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + OC)));
+		for (let e = 0; e < t.length; e += kC) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + kC)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -14014,13 +14017,13 @@ var OC = 200, kC = 320, AC = 16, jC = 5e3, MC = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(nC)])].slice(0, AC), n = (e) => t.indexOf(nC(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(rC)])].slice(0, jC), n = (e) => t.indexOf(rC(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, jC));
+			}, MC));
 		}
 	}
 	remember(e) {
@@ -14037,9 +14040,9 @@ var OC = 200, kC = 320, AC = 16, jC = 5e3, MC = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, NC = 65535, PC = 4294967295, FC = 20, IC = 45, LC = 8, RC = 2056, zC;
-function BC(e, t) {
-	let n = zC ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, PC = 65535, FC = 4294967295, IC = 20, LC = 45, RC = 8, zC = 2056, BC;
+function VC(e, t) {
+	let n = BC ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -14047,7 +14050,7 @@ function BC(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function VC(e) {
+function HC(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -14057,7 +14060,7 @@ function VC(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* HC(e) {
+async function* UC(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -14065,41 +14068,41 @@ async function* HC(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* UC(e, t) {
-	let n = $(2, RC, LC, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
+async function* WC(e, t) {
+	let n = $(2, zC, RC, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = v(t.name), a = y($(4, 67324752), $(2, FC), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), a = y($(4, 67324752), $(2, IC), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield a;
 		let [o, s, c] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) o = BC(o, e), s += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = VC(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of HC(VC(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
-		if (Math.max(s, c) >= PC) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of UC(HC(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
+		if (Math.max(s, c) >= FC) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, o, c, s);
 		yield d;
-		let f = i >= PC ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? IC : FC;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, PC)), e, f)), i += a.length + c + d.length;
+		let f = i >= FC ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? LC : IC;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, FC)), e, f)), i += a.length + c + d.length;
 	}
-	yield* r, yield WC(r.length, r.reduce((e, t) => e + t.length, 0), i);
+	yield* r, yield GC(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
-function WC(e, t, n) {
-	let r = Math.min(e, NC), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, PC), Math.min(n, PC)), $(2, 0));
-	return e < NC && t < PC && n < PC ? i : y($(4, 101075792), $(8, 44), $(2, IC, IC), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function GC(e, t, n) {
+	let r = Math.min(e, PC), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, FC), Math.min(n, FC)), $(2, 0));
+	return e < PC && t < FC && n < FC ? i : y($(4, 101075792), $(8, 44), $(2, LC, LC), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var GC = 1, KC = "the content cannot be decrypted";
-function qC(e) {
+var KC = 1, qC = "the content cannot be decrypted";
+function JC(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var JC = (e) => e.length > 0 ? e : void 0;
-async function* YC(e, t = []) {
+var YC = (e) => e.length > 0 ? e : void 0;
+async function* XC(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var XC = class {
+var ZC = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -14109,7 +14112,7 @@ var XC = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return VC(UC(this.listEntries(e, t), this.started));
+		return HC(WC(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -14137,7 +14140,7 @@ var XC = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: YC(a, n)
+					content: XC(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -14147,7 +14150,7 @@ var XC = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: GC,
+			format: KC,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -14155,7 +14158,7 @@ var XC = class {
 		};
 		yield {
 			name: "export.json",
-			content: YC({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: XC({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -14166,7 +14169,7 @@ var XC = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: o || void 0,
-				error: a ? KC : void 0
+				error: a ? qC : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (o && u(e).code === "forbidden") return [];
 				throw e;
@@ -14183,10 +14186,10 @@ var XC = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* HC(e.files.open(t));
+			yield* UC(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = u(e);
-			if (yC(e) || t === "unauthorized") throw e;
+			if (bC(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -14196,7 +14199,7 @@ var XC = class {
 		for (let e of [a, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${qC(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${JC(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -14216,14 +14219,14 @@ var XC = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: JC(f),
+			accounts: YC(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: JC(h),
-			error: t.unreadable ? KC : void 0
+			files: YC(h),
+			error: t.unreadable ? qC : void 0
 		};
 	}
-}, ZC = class {
+}, QC = class {
 	space;
 	transport;
 	report;
@@ -14284,7 +14287,7 @@ var XC = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function QC({ kms: e }, t, n) {
+async function $C({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -14293,77 +14296,77 @@ async function QC({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/attachment.ts
-var $C = 2 ** 31, ew = 4 << 20, tw = 12, nw = 255, rw = (e) => Math.max(1, Math.ceil(e / ew));
-function iw(e) {
+var ew = 2 ** 31, tw = 4 << 20, nw = 12, rw = 255, iw = (e) => Math.max(1, Math.ceil(e / tw));
+function aw(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
-		id: ie(t),
+		id: re(t),
 		key: btoa(String.fromCharCode(...n)),
 		size: e
 	};
 }
-function aw(e = []) {
+function ow(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function ow(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > nw ? [
+function sw(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > rw ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var sw = (e) => typeof e == "object" && e ? e : {}, cw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function lw(e) {
-	let { id: t, key: n, size: r } = sw(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && cw(r, 0, $C) ? {
+var cw = (e) => typeof e == "object" && e ? e : {}, lw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function uw(e) {
+	let { id: t, key: n, size: r } = cw(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && lw(r, 0, ew) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function uw(e) {
-	let [t, { width: n, height: r }] = [lw(e), sw(e)];
-	return t && t.size <= 524288 && cw(n, 1, 1024) && cw(r, 1, 1024) ? {
+function dw(e) {
+	let [t, { width: n, height: r }] = [uw(e), cw(e)];
+	return t && t.size <= 524288 && lw(n, 1, 1024) && lw(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function dw(e) {
+function fw(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = sw(e), [i, a] = [lw(e), uw(r)];
+		let { name: t, type: n, preview: r } = cw(e), [i, a] = [uw(e), dw(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: ow(t),
+			name: sw(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function fw({ id: e, size: t }, n) {
+function pw({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var pw = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function mw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(tw));
+var mw = ({ key: e }, t) => crypto.subtle.importKey("raw", w(e), "AES-GCM", !1, [t]);
+async function hw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(nw));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: fw(e, t)
-	}, await pw(e, "encrypt"), n)));
+		additionalData: pw(e, t)
+	}, await mw(e, "encrypt"), n)));
 }
-async function hw(e, t, n) {
+async function gw(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, tw),
-		additionalData: fw(e, t)
-	}, i = await crypto.subtle.decrypt(r, await pw(e, "decrypt"), n.subarray(tw)).catch(() => null);
+		iv: n.subarray(0, nw),
+		additionalData: pw(e, t)
+	}, i = await crypto.subtle.decrypt(r, await mw(e, "decrypt"), n.subarray(nw)).catch(() => null);
 	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(i);
 }
 // src/lib/messaging/callcontent.ts
-function gw(e) {
+function _w(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -14371,17 +14374,17 @@ function gw(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : tC(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : nC(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var _w = "sotto messaging 1", vw = 128, yw = 12, bw = 16, xw = 64;
-function Sw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var vw = "sotto messaging 1", yw = 128, bw = 12, xw = 16, Sw = 64;
+function Cw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		_w,
+		vw,
 		e,
 		t,
 		n,
@@ -14389,19 +14392,19 @@ function Sw({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function Cw(e) {
+function ww(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${_w} content`)
+		info: v(`${vw} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function ww(e) {
+async function Tw(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -14413,22 +14416,22 @@ async function ww(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function Tw(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / vw) * vw).fill(32);
+function Ew(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / yw) * yw).fill(32);
 	return n.set(t), n;
 }
-function Ew(e) {
-	return yw + Tw(e).length + bw;
+function Dw(e) {
+	return bw + Ew(e).length + xw;
 }
-async function Dw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(yw)), i = await crypto.subtle.encrypt({
+async function Ow(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(bw)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Sw(t)
-	}, e, Tw(n));
+		additionalData: Cw(t)
+	}, e, Ew(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function Ow(e) {
+function kw(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -14437,54 +14440,54 @@ function Ow(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > xw) return null;
+		if ("[{".includes(e) && ++r > Sw) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function kw(e, t, n) {
+async function Aw(e, t, n) {
 	try {
-		let r = C(n), i = {
+		let r = w(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, yw),
-			additionalData: Sw(t)
+			iv: r.subarray(0, bw),
+			additionalData: Cw(t)
 		};
-		return Ow(await crypto.subtle.decrypt(i, e, r.subarray(yw)));
+		return kw(await crypto.subtle.decrypt(i, e, r.subarray(bw)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var Aw = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function jw(e) {
+var jw = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function Mw(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return Aw(t) && Aw(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return jw(t) && jw(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function Mw({ sender: e, thread: t, sequence: n }, r, i) {
+function Nw({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function Nw(e, t) {
+function Pw(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== Mw(r, t, a) ? e : {
+	return !a || i !== Nw(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var Pw = 80, Fw = 320, Iw = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function Lw({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return Iw(i) ? e === i && t === "message" && !n && !r : !Iw(e);
+var Fw = 80, Iw = 320, Lw = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function Rw({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return Lw(i) ? e === i && t === "message" && !n && !r : !Lw(e);
 }
-function Rw(e, { userId: t, clientId: n = "" }) {
-	if (!e || !Iw(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? Fw : Pw).join("") } : {};
+function zw(e, { userId: t, clientId: n = "" }) {
+	if (!e || !Lw(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? Iw : Fw).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -14496,14 +14499,14 @@ function Rw(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var zw = 32, Bw = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function Vw(e) {
+var Bw = 32, Vw = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function Hw(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = gw(e.call), a = dw(e.files), o = jw(e.quote), s = DC(e.undelivered);
+	let i = _w(e.call), a = fw(e.files), o = Mw(e.quote), s = OC(e.undelivered);
 	return {
 		text: t,
-		mentions: Bw(n),
+		mentions: Vw(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -14512,18 +14515,18 @@ function Vw(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function Hw(e) {
-	if (Ew(e) > 65536) throw new l("too_large", `a message has at most ${QS} bytes of ciphertext`);
+function Uw(e) {
+	if (Dw(e) > 65536) throw new l("too_large", `a message has at most ${$S} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
 }
-function Uw(e) {
+function Ww(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function Ww(e, t, n) {
+async function Gw(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -14533,14 +14536,14 @@ async function Ww(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: Bw((await e.open({
-			...Uw(n),
+		emoji: Vw((await e.open({
+			...Ww(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= zw && p.set(n, [...p.get(n) ?? [], e]);
-	let m = Vw(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= Bw && p.set(n, [...p.get(n) ?? [], e]);
+	let m = Hw(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -14557,21 +14560,21 @@ async function Ww(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && Iw(s) && { webhook: d.webhook }
+		...d && Lw(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function Gw(e) {
+function Kw(e) {
 	let { code: t, message: n } = u(e);
 	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
 }
 // src/lib/messaging/outbox.ts
-var Kw = /* @__PURE__ */ new Set([
+var qw = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), qw = (e) => yC(e) || Kw.has(u(e).code), Jw = class {
+]), Jw = (e) => bC(e) || qw.has(u(e).code), Yw = class {
 	store;
 	submit;
 	changed;
@@ -14627,8 +14630,8 @@ var Kw = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (qw(e)) throw e;
-				return this.store.setError(t, u(e).code, Gw(e));
+				if (Jw(e)) throw e;
+				return this.store.setError(t, u(e).code, Kw(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -14643,9 +14646,9 @@ var Kw = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, bC(t.failures++));
+		}, xC(t.failures++));
 	}
-}, Yw = class {
+}, Xw = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -14653,7 +14656,7 @@ var Kw = /* @__PURE__ */ new Set([
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
 			throw Z(e, "not_found") ? new l("no_push") : e;
-		}), n = C(t), r;
+		}), n = w(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
 			t && i.join() !== n.join() && await t.unsubscribe(), r = await e.subscribe({
@@ -14674,28 +14677,28 @@ var Kw = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, Xw = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), Zw = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", Qw = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
-function $w(e) {
+}, Zw = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), Qw = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", $w = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+function eT(e) {
 	let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
 	return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
 }
-function eT(e) {
+function tT(e) {
 	let t = 0;
 	for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
 	return String(t % 10);
 }
-var tT = 96, nT = 4, rT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", iT = RegExp(`(\\p{Script=Han})(${rT}?)`, "gu"), aT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), oT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), sT = RegExp(`(?<=..)(?:${oT.join("|")})$`, "u");
-function cT(e) {
-	if (Qw.test(e) || $w(e)) return "";
-	if (/\p{Nd}/u.test(e)) return eT(e.codePointAt(0));
+var nT = 96, rT = 4, iT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", aT = RegExp(`(\\p{Script=Han})(${iT}?)`, "gu"), oT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), sT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), cT = RegExp(`(?<=..)(?:${sT.join("|")})$`, "u");
+function lT(e) {
+	if ($w.test(e) || eT(e)) return "";
+	if (/\p{Nd}/u.test(e)) return tT(e.codePointAt(0));
 	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - tT)), Xw.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - nT)), Zw.get(t) ?? t.replace("ß", "ss");
 }
-var lT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, cT);
-function uT(e) {
+var uT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, lT);
+function dT(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : lT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : uT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -14703,12 +14706,12 @@ function uT(e) {
 		offsets: [...r, e.length]
 	};
 }
-function dT(e) {
-	let t = e.replace(sT, "");
-	return t.length >= nT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(iT)?.length ?? 0) < 2 ? t : t.replace(iT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${rT}?` : n);
+function fT(e) {
+	let t = e.replace(cT, "");
+	return t.length >= rT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(aT)?.length ?? 0) < 2 ? t : t.replace(aT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${iT}?` : n);
 }
 // src/lib/messaging/matches.ts
-var fT = `${[
+var pT = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -14717,12 +14720,12 @@ var fT = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, pT = `(?![${fT}])[\\p{L}\\p{Nd}]\\p{M}*`, mT = RegExp(`^${pT}`, "u"), hT = RegExp(`${pT}$`, "u"), gT = /[^][\p{M}\uff9e\uff9f]*/gu, _T = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), vT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function yT(e, t) {
-	let n = t.map(_T).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (mT.test(e) ? `(?<!${pT})` : "") + vT(e) + (hT.test(e) ? `(?!\\p{M}|${pT})` : ""));
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, mT = `(?![${pT}])[\\p{L}\\p{Nd}]\\p{M}*`, hT = RegExp(`^${mT}`, "u"), gT = RegExp(`${mT}$`, "u"), _T = /[^][\p{M}\uff9e\uff9f]*/gu, vT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), yT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function bT(e, t) {
+	let n = t.map(vT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (hT.test(e) ? `(?<!${mT})` : "") + yT(e) + (gT.test(e) ? `(?!\\p{M}|${mT})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(gT)) for (r += _T(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(_T)) for (r += vT(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -14737,55 +14740,55 @@ function yT(e, t) {
 	return a;
 }
 // src/lib/messaging/variants.ts
-var bT = 3, xT = /^(?:[stdm]|ll|re|ve|)$/, ST = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
-function CT(e) {
+var xT = 3, ST = /^(?:[stdm]|ll|re|ve|)$/, CT = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function wT(e) {
 	let [t = "", ...n] = e.split("'"), r = n.join("'");
 	if (n.length > 0) return [
 		t.length > 1 && r !== "t" ? t : "",
 		r,
 		...n
-	].filter((e) => !xT.test(e));
+	].filter((e) => !ST.test(e));
 	let i = [e];
-	for (let e of aT) {
+	for (let e of oT) {
 		let t = i.at(-1);
-		t.startsWith(e) && t.length > bT && i.push(t.slice(e.length));
+		t.startsWith(e) && t.length > xT && i.push(t.slice(e.length));
 	}
 	return i.slice(1);
 }
-function wT(e) {
+function TT(e) {
 	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
-	return n === t ? [] : [lT(n)];
+	return n === t ? [] : [uT(n)];
 }
-function TT(e, t) {
-	let n = lT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(ST, "");
-	return wT(e).concat(r === n ? [] : r);
+function ET(e, t) {
+	let n = uT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(CT, "");
+	return TT(e).concat(r === n ? [] : r);
 }
 // src/lib/messaging/localquery.ts
-var ET = 3, DT = 7, OT = 4, kT = 7, AT = `(?:(?![${fT}])[\\p{L}\\p{Nd}]\\p{M}*)`, jT = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", MT = new RegExp([
-	`([${fT}][${fT}\\p{Variation_Selector}\\u200b]*)`,
+var DT = 3, OT = 7, kT = 4, AT = 7, jT = `(?:(?![${pT}])[\\p{L}\\p{Nd}]\\p{M}*)`, MT = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", NT = new RegExp([
+	`([${pT}][${pT}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${AT}+(?:(?:['\\u2019]|${Zw})+\\p{M}*${AT}+)*`,
+	`${jT}+(?:(?:['\\u2019]|${Qw})+\\p{M}*${jT}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${jT}(?:\\u200d${jT})*`
-].join("|"), "gu"), NT = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, PT = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, FT = (e) => [e.replace(PT, "$1"), ...Array.from(e.matchAll(PT), (e) => e[2])].join("\n"), IT = RegExp(`(?<=[${fT}])(?:[*\`]|~~)+(?=[${fT}])`, "gu"), LT = (e) => FT(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(IT, ""), RT = (e) => lT(e.replaceAll(",", "")), zT = (e) => e.length >= DT && /^\d*[a-f][\da-f]*$/.test(e);
-function BT(e) {
-	return [...e.matchAll(MT)].map(({ 0: e, 1: t, index: n }) => ({
+	`${MT}(?:\\u200d${MT})*`
+].join("|"), "gu"), PT = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, FT = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, IT = (e) => [e.replace(FT, "$1"), ...Array.from(e.matchAll(FT), (e) => e[2])].join("\n"), LT = RegExp(`(?<=[${pT}])(?:[*\`]|~~)+(?=[${pT}])`, "gu"), RT = (e) => IT(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(LT, ""), zT = (e) => uT(e.replaceAll(",", "")), BT = (e) => e.length >= OT && /^\d*[a-f][\da-f]*$/.test(e);
+function VT(e) {
+	return [...e.matchAll(NT)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function VT(e, t) {
+function HT(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > OT) return [];
-		let c = s.map((e) => RT(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < kT;
-		return l === c || u ? [] : [l, ...s.length > 1 ? CT(c.replaceAll("-", "")) : []].map((e) => ({
+		if (n = a + 1, i || s.length > kT) return [];
+		let c = s.map((e) => zT(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < AT;
+		return l === c || u ? [] : [l, ...s.length > 1 ? wT(c.replaceAll("-", "")) : []].map((e) => ({
 			written: e,
 			start: s[0].start,
 			end: r,
@@ -14793,56 +14796,56 @@ function VT(e, t) {
 		}));
 	});
 }
-function HT({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : oT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function UT({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : sT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function UT(e) {
+function WT(e) {
 	return e.split("\"").flatMap((e, t) => {
-		let n = [], r = BT(e);
+		let n = [], r = VT(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*",
-				substitutes: TT(a.written, e.slice(a.end))
+				substitutes: ET(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : HT(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : UT(a, s) || n.push([o]);
 		}
-		let i = VT(e, r);
+		let i = HT(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function WT(e, { exact: t, prefix: n }) {
-	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? DT : ET), i = (t) => t.startsWith(e) && (n || r && (zT(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+function GT(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? OT : DT), i = (t) => t.startsWith(e) && (n || r && (BT(t) || !/^\d\d/.test(t.slice(e.length - 1))));
 	return (n) => {
-		let r = RT(n);
+		let r = zT(n);
 		if ([
 			r,
-			...CT(r),
-			...wT(n)
+			...wT(r),
+			...TT(n)
 		].some((t) => t === e || i(t))) return !0;
-		if (!r.includes(e) || zT(r) && !/^[a-f]+\d+$/.test(r)) return !1;
-		let a = n.split(NT).map(RT), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
+		if (!r.includes(e) || BT(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(PT).map(zT), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
 		return a.some((e, n) => !t && o(e) || i(a.slice(n).join("")));
 	};
 }
-function GT(e) {
-	let t = [RT(e.written), ...e.exact ? [] : e.substitutes].map((t) => WT(t, e));
+function KT(e) {
+	let t = [zT(e.written), ...e.exact ? [] : e.substitutes].map((t) => GT(t, e));
 	return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
 }
-function KT({ written: e, exact: t, prefix: n }, r, i) {
-	let a = uT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : dT(a)) + (i && !n ? "$" : ""), "gu");
+function qT({ written: e, exact: t, prefix: n }, r, i) {
+	let a = dT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : fT(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = uT(e.written);
+		let { folded: t, offsets: n } = dT(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function qT(e) {
-	let t = e.map((t, n) => t.isRun ? KT(t, n > 0, n < e.length - 1) : GT(t));
+function JT(e) {
+	let t = e.map((t, n) => t.isRun ? qT(t, n > 0, n < e.length - 1) : KT(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -14853,40 +14856,40 @@ function qT(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function JT({ terms: e, joined: t }, n, r) {
+function YT({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? RT(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(RT(e)));
+	let a = t ?? zT(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(zT(e)));
 }
-var YT = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, XT = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
-function ZT(e) {
-	return LT(e).replace(/[“”„]/g, "\"").replace(YT, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
-}
+var XT = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, ZT = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
 function QT(e) {
+	return RT(e).replace(/[“”„]/g, "\"").replace(XT, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+}
+function $T(e) {
 	let t = [[]];
 	for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
 	return t.map((e) => e.join(" "));
 }
-function $T(e) {
-	return e.map((e) => UT(e).map((e) => ({
+function eE(e) {
+	return e.map((e) => WT(e).map((e) => ({
 		...e,
-		findMatches: qT(e.terms)
+		findMatches: JT(e.terms)
 	}))).filter(({ length: e }) => e > 0);
 }
-function eE(e) {
-	let t = ZT(e), n = $T(t.filter(XT)), r = $T(QT(t.filter((e) => !XT(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
+function tE(e) {
+	let t = QT(e), n = eE(t.filter(ZT)), r = eE($T(t.filter((e) => !ZT(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let t = LT(e), a = BT(t), o = VT(t, a), s = (e) => {
-			let n = e.map((e) => e.findMatches(t, a).concat(JT(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+		let t = RT(e), a = VT(t), o = HT(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat(YT(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
 			return n.every((e) => e.length > 0) ? n.flat() : [];
 		}, c = [...new Set(r.flatMap(s))];
 		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
 // src/lib/messaging/threadloading.ts
-var tE = 20;
-async function nE(e) {
+var nE = 20;
+async function rE(e) {
 	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
 		space: e,
 		message: t
@@ -14894,31 +14897,31 @@ async function nE(e) {
 	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
 	let n = [];
 	for (let { space: e, message: r } of t) {
-		if (n.length === tE) break;
+		if (n.length === nE) break;
 		let t = e.timeline(r.sequence);
 		t.loaded || n.push(t.loadOlder());
 	}
 	await Promise.allSettled(n);
 }
 // src/lib/messaging/search.ts
-var rE = 1024, iE = 50;
-async function aE(e, t, n) {
+var iE = 1024, aE = 50;
+async function oE(e, t, n) {
 	let { text: r, limit: i = 20 } = n;
-	if (new TextEncoder().encode(r).length > rE) throw new l("too_large", `a query has at most ${rE} bytes`);
-	if (!Number.isInteger(i) || i < 1 || i > iE) throw new l("bad_request", `limit must be 1 to ${iE}`);
+	if (new TextEncoder().encode(r).length > iE) throw new l("too_large", `a query has at most ${iE} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > aE) throw new l("bad_request", `limit must be 1 to ${aE}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return sE(t, n, i);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return cE(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await oE(e, t, {
+		if ((await e.list()).includes("search")) return await sE(e, t, {
 			...n,
 			limit: i
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return sE(t, n, i);
+	return cE(t, n, i);
 }
-async function oE(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
+async function sE(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
 	let c = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -14942,9 +14945,9 @@ async function oE(e, t, { text: n, space: r, sender: i, before: a, limit: o, ali
 		...c.indexing && { indexing: !0 }
 	};
 }
-async function sE(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = eE(t.text), a = [], o = e.filter(({ id: e }) => !t.space || e === t.space);
-	await nE(o);
+async function cE(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = tE(t.text), a = [], o = e.filter(({ id: e }) => !t.space || e === t.space);
+	await rE(o);
 	for (let e of o) for (let n of e.listLoaded()) {
 		let { content: o, sender: s, created: c, webhook: l } = n;
 		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
@@ -14971,10 +14974,10 @@ async function sE(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var cE = 429e5, lE = {
+var lE = 429e5, uE = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, uE = class {
+}, dE = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -14989,7 +14992,7 @@ var cE = 429e5, lE = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = lE[e], s = this.channels.get(o) ?? this.createChannel(o);
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = uE[e], s = this.channels.get(o) ?? this.createChannel(o);
 		this.channels.set(o, s);
 		let c = () => {
 			this.channels.get(o) === s && this.channels.delete(o);
@@ -14998,8 +15001,8 @@ var cE = 429e5, lE = {
 		});
 		try {
 			let o = Date.now() - f;
-			if (o < 0 || o > cE) throw new l("stale_channel");
-			let s = _l(), c = {
+			if (o < 0 || o > lE) throw new l("stale_channel");
+			let s = vl(), c = {
 				scope: this.scope,
 				resource: u,
 				key: d,
@@ -15041,7 +15044,7 @@ var cE = 429e5, lE = {
 			createdAt: Date.now()
 		};
 	}
-}, dE = "/events", fE = 2e4, pE = 2500, mE = 3e4, hE = class {
+}, fE = "/events", pE = 2e4, mE = 2500, hE = 3e4, gE = class {
 	url;
 	transport;
 	listener;
@@ -15056,7 +15059,7 @@ var cE = 429e5, lE = {
 	failedProbes = 0;
 	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + ZS + dE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
+		this.url = e.replace(/^http/, "ws") + QS + fE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -15064,7 +15067,7 @@ var cE = 429e5, lE = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, this.lifetime = new AbortController(), ky(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(fE, () => this.reconnectLater());
+		this.socket = e, this.lifetime = new AbortController(), Ay(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(pE, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -15080,7 +15083,7 @@ var cE = 429e5, lE = {
 	checkConnection() {
 		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
 			this.failedProbes++, this.reconnectLater();
-		}, Math.min(pE * 2 ** this.failedProbes, fE)), this.authenticate(null));
+		}, Math.min(mE * 2 ** this.failedProbes, pE)), this.authenticate(null));
 	}
 	cancelProbe() {
 		clearTimeout(this.probeTimer), this.probeTimer = void 0;
@@ -15089,12 +15092,12 @@ var cE = 429e5, lE = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(bC(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(xC(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(fE, () => this.reconnectLater()), this.askedAt = Date.now();
-		let n = await this.transport.authorize("GET", dE, e).catch(() => null);
+		this.schedule(pE, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", fE, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -15105,19 +15108,19 @@ var cE = 429e5, lE = {
 		}
 	}
 	handleEvent(e) {
-		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(bC(this.failures++), () => void this.authenticate({
+		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(xC(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, Date.now() - this.askedAt < pE / 2 && (this.failedProbes = 0), this.schedule(mE, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < mE / 2 && (this.failedProbes = 0), this.schedule(hE, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, gE = 2e3;
-function _E({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, _E = 2e3;
+function vE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -15127,14 +15130,14 @@ function _E({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function vE(e, t) {
+function yE(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function yE(e, t) {
+function bE(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -15143,7 +15146,7 @@ function yE(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var bE = class {
+var xE = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -15156,13 +15159,13 @@ var bE = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), gE);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), _E);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => yE(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => bE(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -15173,39 +15176,39 @@ var bE = class {
 	}
 };
 // src/lib/signals.ts
-function xE(e) {
+function SE(e) {
 	if (typeof AbortSignal.any == "function") return AbortSignal.any(e);
 	let t = new AbortController();
 	for (let n of e) n.aborted && t.abort(n.reason), n.addEventListener("abort", () => t.abort(n.reason), { signal: t.signal });
 	return t.signal;
 }
 // src/lib/messaging/chunks.ts
-var SE = 6e5;
-async function CE({ signal: e, waiting: t }, n) {
+var CE = 6e5;
+async function wE({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(xE([e, AbortSignal.timeout(SE)]));
+		let r = await n(SE([e, AbortSignal.timeout(CE)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!yC(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, bC(r)));
+		if (!bC(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, xC(r)));
 	}
 	throw new l("cancelled");
 }
-var wE = class {
+var TE = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let i = `${this.path}/${e.id}`, { received: a } = await CE(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		let i = `${this.path}/${e.id}`, { received: a } = await wE(n, () => this.transport.attempt("PUT", i, { size: e.size }));
 		for (let o = a;; o++) {
-			if (r?.(Math.min(e.size, o * ew)), o >= rw(e.size)) return;
-			let a = await t.slice(o * ew, (o + 1) * ew).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, o * tw)), o >= iw(e.size)) return;
+			let a = await t.slice(o * tw, (o + 1) * tw).arrayBuffer().catch((e) => {
 				throw new l("file_unreadable", String(e));
-			}), s = await mw(e, o, a);
-			await CE(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+			}), s = await hw(e, o, a);
+			await wE(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
 				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -15213,27 +15216,27 @@ var wE = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await CE(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await wE(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new l("network", String(e));
 		}));
-		return hw(e, t, new Uint8Array(r));
+		return gw(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, TE = "image/jpeg", EE = 640, DE = .8, OE = 50 << 20;
-async function kE(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > OE) return null;
+}, EE = "image/jpeg", DE = 640, OE = .8, kE = 50 << 20;
+async function AE(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > kE) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, EE / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, DE / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: TE,
-				quality: DE
+				type: EE,
+				quality: OE
 			})
 		};
 	} catch {
@@ -15242,7 +15245,7 @@ async function kE(e) {
 		t?.close();
 	}
 }
-function AE(e) {
+function jE(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -15261,7 +15264,7 @@ function AE(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var jE = 3, ME = 20, NE = class extends EventTarget {
+var ME = 3, NE = 20, PE = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -15274,25 +15277,25 @@ var jE = 3, ME = 20, NE = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await Cw(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, jE);) {
+		let n = await ww(await crypto.subtle.importKey("raw", w(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, ME);) {
 			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!i) return [];
-			let a = await kw(n, {
+			let a = await Aw(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, i), o = C(typeof a?.image == "string" ? a.image : ""), s = AE(o);
+			}, i), o = w(typeof a?.image == "string" ? a.image : ""), s = jE(o);
 			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([o], { type: TE })), t = Number(a?.pages);
+			r.push(new Blob([o], { type: EE })), t = Number(a?.pages);
 		}
 		let [i] = this.cache.set(e.id, r).keys();
-		return i && this.cache.size > ME && this.cache.delete(i), r;
+		return i && this.cache.size > NE && this.cache.delete(i), r;
 	}
-}, PE = class {
+}, FE = class {
 	name;
 	size;
 	host;
@@ -15307,7 +15310,7 @@ var jE = 3, ME = 20, NE = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = ow(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = sw(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -15347,10 +15350,10 @@ var jE = 3, ME = 20, NE = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > $C) throw new l("file_too_large", `a file has at most ${$C} bytes`);
-		let r = await this.storeFile(e), i = await kE(this.source);
+		if (this.size > ew) throw new l("file_too_large", `a file has at most ${ew} bytes`);
+		let r = await this.storeFile(e), i = await AE(this.source);
 		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...iw(i.image.size),
+			...aw(i.image.size),
 			width: i.width,
 			height: i.height
 		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
@@ -15368,19 +15371,19 @@ var jE = 3, ME = 20, NE = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = iw(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = aw(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, FE = "sotto.upload ", IE = 1728e5, LE = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, IE = "sotto.upload ", LE = 1728e5, RE = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function RE() {
+function zE() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(FE) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(IE) && localStorage.removeItem(e);
 	} catch {}
 }
-var zE = class {
+var BE = class {
 	backend;
 	writer;
 	resource;
@@ -15391,15 +15394,15 @@ var zE = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(FE))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(IE))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < IE)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < LE)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === LE(e) ? lw(i) : null;
+					}, a.sealed), o = i?.source === RE(e) ? uw(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -15413,9 +15416,9 @@ var zE = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: LE(t)
+					source: RE(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(FE + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(IE + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -15426,29 +15429,29 @@ var zE = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(FE + e);
+			localStorage.removeItem(IE + e);
 		} catch {}
 	}
-}, BE = 50, VE = 3e5, HE = class {
+}, VE = 50, HE = 3e5, UE = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new NE(t, r.id), this.host = {
+		this.documents = new PE(t, r.id), this.host = {
 			changed: n,
-			chunks: new wE(t, r.id),
-			log: new zE(e, i, rC(r)),
+			chunks: new TE(t, r.id),
+			log: new BE(e, i, iC(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new PE(this.host, e);
+		return new FE(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === rw(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === iw(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -15456,9 +15459,9 @@ var zE = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(VE) }), r = AE(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(HE) }), r = jE(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-		let i = new Blob([n], { type: TE });
+		let i = new Blob([n], { type: EE });
 		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
@@ -15472,9 +15475,9 @@ var zE = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > BE && this.previews.delete(n);
+		n && this.previews.size > VE && this.previews.delete(n);
 	}
-}, UE = 64, WE = 1e6, GE = 6e4, KE = 16, qE = ({ kind: e }) => e === "joined" || e === "left", JE = class e {
+}, WE = 64, GE = 1e6, KE = 6e4, qE = 16, JE = ({ kind: e }) => e === "joined" || e === "left", YE = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -15501,7 +15504,7 @@ var zE = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === UE && t < WE;
+				e = n.length === WE && t < GE;
 			}
 		}
 	}
@@ -15526,11 +15529,11 @@ var zE = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(qE);
+		let n = e.filter(JE);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!qE(e)) return e;
+			if (!JE(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -15541,8 +15544,8 @@ var zE = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += KE) {
-			let r = e.slice(n, n + KE), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += qE) {
+			let r = e.slice(n, n + qE), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -15558,16 +15561,16 @@ var zE = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= GE);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= KE);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, YE = {
+}, XE = {
 	added: [],
 	removed: []
-}, XE = 2592e6, ZE = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < XE;
-async function QE(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = ZE(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return YE;
+}, ZE = 2592e6, QE = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < ZE;
+async function $E(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = QE(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return XE;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -15578,10 +15581,10 @@ async function QE(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 	};
 }
 // src/lib/messaging/access.ts
-function $E({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function eD({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var eD = class {
+var tD = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -15602,7 +15605,7 @@ var eD = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: $E(r, e)
+				authorizations: eD(r, e)
 			};
 		}));
 	}
@@ -15622,11 +15625,11 @@ var eD = class {
 		}
 		return n;
 	}
-}, tD = 1e4;
-function nD({ authId: e }, t) {
+}, nD = 1e4;
+function rD({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var rD = class {
+var iD = class {
 	access;
 	services;
 	space;
@@ -15634,7 +15637,7 @@ var rD = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new eD(e, rC(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new tD(e, iC(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -15642,7 +15645,7 @@ var rD = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: rC(this.space),
+				resource: iC(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -15654,28 +15657,28 @@ var rD = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await QC(this.services.backend, rC(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await $C(this.services.backend, iC(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < tD) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < nD) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(nC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = !t.peer && a > 1e3, s = () => o ? this.access.queryResource() : this.access.fetchResource(), c = await s(), u = t.domain === nC(r.account);
+		if (t.peer && ![t.peer, r.account].map(rC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = !t.peer && a > 1e3, s = () => o ? this.access.queryResource() : this.access.fetchResource(), c = await s(), u = t.domain === rC(r.account);
 		!t.peer && u && (o ? c.memberCount ?? Infinity : c.authorizations.length) > a && (await this.repairMembers(), c = await s());
 		let { authorizations: d, currentKeyUri: f = "" } = c;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes(nD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
-		if (c.services?.includes("xmpp") && !wC(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && d.some((e) => ![t.peer, r.account].includes(rD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
+		if (c.services?.includes("xmpp") && !TC(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: f,
 			epoch: i,
 			fetchedAt: e
 		}, this.current;
 	}
-}, iD = 200, aD = class {
+}, aD = 200, oD = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -15695,23 +15698,23 @@ var rD = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += iD) {
+		for (let n = 0;; n += aD) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: iD
+				count: aD
 			}));
 			for (let n of r) {
-				let r = nD(n, this.space);
-				if (e || nC(r) !== this.domain) t.push(r);
+				let r = rD(n, this.space);
+				if (e || rC(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < iD) return t;
+			if (r.length < aD) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: nD(e, this.space),
+			account: rD(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -15719,11 +15722,11 @@ var rD = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, oD = 200, sD = class {
+}, sD = 200, cD = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = YE;
+	disputes = XE;
 	services;
 	space;
 	writer;
@@ -15735,7 +15738,7 @@ var rD = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new aD(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new JE(e.backend.kms, rC(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new oD(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new YE(e.backend.kms, iC(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -15757,14 +15760,14 @@ var rD = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = nC(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => nC(t) !== e) ?? !1;
+		let e = rC(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => rC(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: nD(e, this.space),
+			account: rD(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -15783,9 +15786,9 @@ var rD = class {
 	}
 	async selectUnlisted(e) {
 		let t = /* @__PURE__ */ new Set();
-		for (let n = 0; n < e.length; n += oD) {
-			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + oD) });
-			for (let e of r) t.add(nD(e, this.space));
+		for (let n = 0; n < e.length; n += sD) {
+			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + sD) });
+			for (let e of r) t.add(rD(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -15795,11 +15798,11 @@ var rD = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
 		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && ZE(n)) && await this.list(), this.checkedRestore = a;
+		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && QE(n)) && await this.list(), this.checkedRestore = a;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => nC(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => rC(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -15825,13 +15828,13 @@ var rD = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== nC(this.services.backend.account);
+		return this.space.domain !== rC(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new l("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => nC(e) === this.space.domain;
+		let t = (e) => rC(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -15847,7 +15850,7 @@ var rD = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await QC(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await $C(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -15855,7 +15858,7 @@ var rD = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await QE(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await $E(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -15864,16 +15867,16 @@ var rD = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : YE;
+		}).catch(() => null) : XE;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, eC)
+			remove: f.slice(0, tC)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, eC)
+			add: p.slice(0, tC)
 		});
 	}
 	submitRepair(e) {
@@ -15881,19 +15884,19 @@ var rD = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += oD) await this.authorizeBatch(e, t.slice(n, n + oD));
+		for (let n = 0; n < t.length; n += sD) await this.authorizeBatch(e, t.slice(n, n + sD));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => nD(e, this.space))), a = t.length - i.size;
-		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${$S} members`);
-		await Q(() => this.services.backend.kms.authorize(rC(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => rD(e, this.space))), a = t.length - i.size;
+		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${eC} members`);
+		await Q(() => this.services.backend.kms.authorize(iC(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!yC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
+			if (!bC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -15908,19 +15911,19 @@ var rD = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: oD }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Tx(e.account) && nC(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: sD }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Ex(e.account) && rC(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function cD(e, t) {
+function lD(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function lD({ unread: e, read: t, sequence: n, mentioned: r }) {
+function uD({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -15934,7 +15937,7 @@ function lD({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function uD(e, t, n) {
+function dD(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -15942,8 +15945,8 @@ function uD(e, t, n) {
 		version: i.version
 	};
 }
-function dD(e, t, n) {
-	let r = lD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function fD(e, t, n) {
+	let r = uD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -15975,10 +15978,10 @@ function dD(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var fD = 300, pD = 3e4, mD = 2e3, hD = ({ sequence: e, updated: t }) => ({
+var pD = 300, mD = 3e4, hD = 2e3, gD = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), gD = class {
+}), _D = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -15996,10 +15999,10 @@ var fD = 300, pD = 3e4, mD = 2e3, hD = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = hD(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = gD(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= dD(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= fD(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -16033,7 +16036,7 @@ var fD = 300, pD = 3e4, mD = 2e3, hD = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, cD(this.marks.get(e), {
+		this.marks.set(e, lD(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -16055,13 +16058,13 @@ var fD = 300, pD = 3e4, mD = 2e3, hD = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < mD), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < hD), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), yC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), pD));
-			}), await new Promise((e) => setTimeout(e, fD)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), bC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), mD));
+			}), await new Promise((e) => setTimeout(e, pD)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c }) {
@@ -16070,7 +16073,7 @@ var fD = 300, pD = 3e4, mD = 2e3, hD = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(c)
 		}), a === l && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === l)) return;
-		let u = i === "text" && iC(o ?? [], l);
+		let u = i === "text" && aC(o ?? [], l);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -16079,10 +16082,10 @@ var fD = 300, pD = 3e4, mD = 2e3, hD = ({ sequence: e, updated: t }) => ({
 		}), u && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = hD(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(lD(e)) !== JSON.stringify(lD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = gD(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(uD(e)) !== JSON.stringify(uD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = hD(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = gD(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	joinThread(e, t) {
 		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
@@ -16096,7 +16099,7 @@ var fD = 300, pD = 3e4, mD = 2e3, hD = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : uD(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : dD(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -16136,7 +16139,7 @@ var fD = 300, pD = 3e4, mD = 2e3, hD = ({ sequence: e, updated: t }) => ({
 			this.isPerThread,
 			this.joinedThreads.size
 		]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = hD(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = gD(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
 		this.computed = null, t && t === JSON.stringify([
@@ -16150,7 +16153,7 @@ var fD = 300, pD = 3e4, mD = 2e3, hD = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function _D(e, t) {
+function vD(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -16158,7 +16161,7 @@ function _D(e, t) {
 	}
 	return n;
 }
-var vD = class {
+var yD = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -16185,20 +16188,20 @@ var vD = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[_D(this.known, e)];
+		let t = this.known[vD(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(_D(this.known, e), _D(this.known, t + 1));
+		return this.known.slice(vD(this.known, e), vD(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(_D(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(vD(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, _D(this.known, e + 1));
+		let t = this.known.splice(0, vD(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -16210,7 +16213,7 @@ var vD = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, yD = class {
+}, bD = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -16234,10 +16237,10 @@ var vD = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = rC(t), this.path = `/spaces/${t.id}`, this.reads = new gD(e, t), this.offline = new bE(t.id, e.backend.cache), this.writer = new rD(e, t, () => this.members.settleDepartures()), this.members = new sD(e, t, this.writer, () => this.state), this.files = new HE(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = iC(t), this.path = `/spaces/${t.id}`, this.reads = new _D(e, t), this.offline = new xE(t.id, e.backend.cache), this.writer = new iD(e, t, () => this.members.settleDepartures()), this.members = new cD(e, t, this.writer, () => this.state), this.files = new UE(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === nC(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === rC(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -16260,14 +16263,14 @@ var vD = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new vD((t) => this.history({
+		let t = this.timelines.get(e) ?? new yD((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => _E(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => vE(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -16278,14 +16281,14 @@ var vD = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => vE(t, e))).messages[0];
+		}), (t) => yE(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		Hw(n);
+		Uw(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -16307,7 +16310,7 @@ var vD = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Uw(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Ww(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -16363,7 +16366,7 @@ var vD = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: aw(n.files)
+			files: ow(n.files)
 		}))());
 	}
 	async update(e) {
@@ -16438,14 +16441,14 @@ var vD = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => Ww(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => Gw(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: Nw(e.content, this.id)
+			content: Pw(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -16457,7 +16460,7 @@ var vD = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && iC(i, t) && (this.state = {
+			}), r === "text" && aC(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -16498,7 +16501,7 @@ var vD = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, bD = 6e4, xD = class {
+}, xD = 6e4, SD = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -16539,12 +16542,12 @@ var vD = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(bD, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(xD, ...e))), this.services.changed();
 	}
-}, SD = (e) => e.map((e) => ({
+}, CD = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), CD = class e {
+})), wD = class e {
 	account;
 	directory;
 	outbox;
@@ -16573,15 +16576,15 @@ var vD = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new xC(e),
+			transport: new SC(e),
 			changed: t
-		}, this.channel = new uE(this.services), this.statuses = new xD(this.services), this.push = new Yw(this.services.transport), this.directory = new MC(this.services), this.outbox = new Jw(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new hE(e.origin, this.services.transport, {
+		}, this.channel = new dE(this.services), this.statuses = new SD(this.services), this.push = new Xw(this.services.transport), this.directory = new NC(this.services), this.outbox = new Yw(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new gE(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new cC(this.socket, t);
+		}), this.activity = new lC(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -16615,13 +16618,13 @@ var vD = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${$S} members`);
-		let r = t.slice(0, eC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
+		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${eC} members`);
+		let r = t.slice(0, tC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => QC(this.services.backend, o, "group"));
+		n && r.length === 1 && await Q(() => $C(this.services.backend, o, "group"));
 		let c = await Q(() => a.seal({
 			purpose: "title",
 			resource: o,
@@ -16632,7 +16635,7 @@ var vD = class {
 			kind: "group",
 			moderated: n,
 			title: c,
-			members: SD(r)
+			members: CD(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -16644,15 +16647,15 @@ var vD = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => QC(this.services.backend, n, "direct")), this.register({
+		return await Q(() => $C(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: SD([e])
+			members: CD([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		Hw(n);
-		let r = _l();
+		Uw(n);
+		let r = vl();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -16662,10 +16665,10 @@ var vD = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return aE(this.channel, this.spaces, e);
+		return oE(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new XC(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new ZC(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -16709,8 +16712,8 @@ var vD = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!tC(e.id)) throw new l("sealed", "malformed space ID");
-		let n = new yD(this.services, e), r = new ZC(n, this.isListed ? {
+		if (!nC(e.id)) throw new l("sealed", "malformed space ID");
+		let n = new bD(this.services, e), r = new QC(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -16751,7 +16754,7 @@ var vD = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), bC(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), xC(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -16774,7 +16777,7 @@ var vD = class {
 			}
 		}
 	}
-}, wD = 4096, TD = class {
+}, TD = 4096, ED = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -16785,7 +16788,7 @@ var vD = class {
 		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await Dw(n, e, t)
+			data: await Ow(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -16793,7 +16796,7 @@ var vD = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && Rw(await kw(r.key, n, t.data), r.origin);
+		return r && zw(await Aw(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -16801,20 +16804,20 @@ var vD = class {
 		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
 		this.caches.set(a, o);
 		let s = o.get(r + t);
-		s || (o.size >= wD && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		s || (o.size >= TD && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await Cw(r ? await ww(t) : t)
+			key: await ww(r ? await Tw(t) : t)
 		})), o.set(r + t, s));
 		try {
 			let t = await s;
-			return t.resource === n && Lw(e, t.origin) ? t : null;
+			return t.resource === n && Rw(e, t.origin) ? t : null;
 		} catch (e) {
 			if (o.delete(r + t), ["forbidden", "bad_request"].includes(u(e).code)) return null;
 			throw e;
 		}
 	}
-}, ED = class {
+}, DD = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -16873,22 +16876,22 @@ var vD = class {
 			}), n;
 		});
 	}
-}, DD = 3e3, OD = /* @__PURE__ */ new Map();
-async function kD(e, t, n) {
+}, OD = 3e3, kD = /* @__PURE__ */ new Map();
+async function AD(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await pe(r);
-	t && await ND(o, a, t);
+	t && await PD(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: vS,
+		state: yS,
 		device: "",
 		client: null
-	}, l = new WS({
+	}, l = new GS({
 		origin: e,
 		vault: o,
 		deviceName: te(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => RE(),
+		eraseSiteData: async () => zE(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -16901,43 +16904,43 @@ async function kD(e, t, n) {
 		session: c
 	};
 }
-async function AD({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await kD(o, i, a);
+async function jD({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await AD(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new XS(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(qx(e));
+		await (n ? new ZS(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(Jx(e));
 	}
-	await jD(s, r), u.device = u.state.device;
-	let d = await PD(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), SS(() => void s.active()), d;
+	await MD(s, r), u.device = u.state.device;
+	let d = await FD(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), CS(() => void s.active()), d;
 }
-async function jD(e, t) {
-	let n = new YS(e.confirmationHost);
+async function MD(e, t) {
+	let n = new XS(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, DD));
+			await new Promise((e) => setTimeout(e, OD));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function MD({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = OD.get(n) ?? new YS((await kD(n)).agent.confirmationHost);
-	OD.set(n, r), await r.confirm(t);
+async function ND({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = kD.get(n) ?? new XS((await AD(n)).agent.confirmationHost);
+	kD.set(n, r), await r.confirm(t);
 }
-async function ND(e, t, n) {
-	let r = await e.get("trust") ?? await Fx(t);
+async function PD(e, t, n) {
+	let r = await e.get("trust") ?? await Ix(t);
 	if (!r) throw new l("no_accounts");
-	await e.put("trust", await Px(r, n));
+	await e.put("trust", await Fx(r, n));
 }
-async function PD(e, t, n, r) {
-	return CD.start({
+async function FD(e, t, n, r) {
+	return wD.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new TD(() => t.keys()),
-		outbox: new ED(n, r),
+		keyring: new ED(() => t.keys()),
+		outbox: new DD(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -16950,42 +16953,42 @@ async function PD(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function FD() {
+function ID() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function ID({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return LD(e, r, async (e) => e.signInWithKey(t, await vl(n)));
+async function LD({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return RD(e, r, async (e) => e.signInWithKey(t, await yl(n)));
 }
-async function LD(e, t, n) {
+async function RD(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ve();
-	t && await ND(a, i, t);
-	let o = null, s = new WS({
+	t && await PD(a, i, t);
+	let o = null, s = new GS({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: FD(),
+		alone: ID(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(qx(e)), o = await PD(r, s, a, FD());
+		await s.start(), await n(s).catch(Jx(e)), o = await FD(r, s, a, ID());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function RD({ server: e, assertion: t, identityFingerprint: n }) {
-	return LD(e, n, async (e) => {
+function zD({ server: e, assertion: t, identityFingerprint: n }) {
+	return RD(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { l as Failure, mS as Meeting, c as SottoRoom, MD as confirmSignIn, ID as connectBot, AD as connectMessaging, RD as connectSignedUser, Tx as isBot, pS as join, yT as locateMatches, _S as resetLinks };
+export { l as Failure, hS as Meeting, c as SottoRoom, ND as confirmSignIn, LD as connectBot, jD as connectMessaging, zD as connectSignedUser, Ex as isBot, mS as join, bT as locateMatches, vS as resetLinks };

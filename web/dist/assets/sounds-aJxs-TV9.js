@@ -1,2 +1,0 @@
-
-export{n as playSound}from"./sounds-JHiRo_m_.js";
