@@ -16,7 +16,8 @@ import (
 // release is the commit of a release, and the name of its directory in testdata/releases.
 type release string
 
-// releases lists the releases under test, oldest first.
+// releases lists the releases under test, oldest first. 996f668 is version 0.1.0, 812db1cf is 0.2.0,
+// and bf7ea736 is 1.0.0.
 var releases = []release{"996f668", "812db1cf", "5493bb0e", "bf7ea736"}
 
 // The first releases that have a capability.
