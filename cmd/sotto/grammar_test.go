@@ -231,9 +231,17 @@ The exit status is 0 on success, 1 on failure and 2 for a usage error.
 	var shared []helpRow
 	for _, p := range pages[1:] {
 		depth := strings.Count(p.command, " ")
-		fmt.Fprintf(&b, "\n%s %s\n\n```\n%s\n```\n\n%s\n",
-			strings.Repeat("#", depth+1), p.command, p.formatUsage(), compatlist.EscapeMarkdown(strings.TrimSpace(p.description)))
-		table("Argument", p.arguments, code)
+		fmt.Fprintf(&b, "\n%s %s\n\n", strings.Repeat("#", depth+1), p.command)
+		if usage := strings.NewReplacer(" [flags]", "", " <command>", "").Replace(p.formatUsage()); usage != p.command {
+			fmt.Fprintf(&b, "`%s`\n\n", usage)
+		}
+		fmt.Fprintln(&b, compatlist.EscapeMarkdown(strings.TrimSpace(p.description)))
+		for i, argument := range p.arguments {
+			if i == 0 {
+				b.WriteString("\n")
+			}
+			fmt.Fprintf(&b, "- `%s`: %s\n", argument.name, compatlist.EscapeMarkdown(argument.help))
+		}
 		if depth == 1 {
 			group, shared = p.command, findSharedFlags(pages, p.command)
 			table("Flag", p.listOwnFlags(), code)
