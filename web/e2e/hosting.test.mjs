@@ -1,6 +1,7 @@
 // Hosting through the real binary: portrait cameras, leaving and ending, an account's schedule, and links for the LAN.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
+import { createPublicKey } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer, request } from 'node:http'
@@ -46,10 +47,14 @@ const copy = (p, action) => p.do((a) => new Promise((resolve) => {
   ;[...document.querySelectorAll(`[data-action=${a}]`)].find((e) => e.checkVisibility()).click()
 }), action)
 
-/** Fetches a URL, verifying that the server's own certificate covers its host. */
-const fetchVerified = (url) => new Promise((resolve, reject) => {
-  get(url, { ca: readFileSync(join(server.data, 'tls/cert.pem')) }, async (res) => resolve(Buffer.concat(await res.toArray()).toString())).on('error', reject)
-})
+/** Fetches a URL, verifying that the certificate covers its host and is signed with the server's key. */
+async function fetchVerified(url) {
+  const [response] = await once(get(url, { rejectUnauthorized: false, agent: false }), 'response')
+  const certificate = response.socket.getPeerX509Certificate()
+  assert.ok(certificate.checkIP(new URL(url).hostname), certificate.subjectAltName)
+  assert.ok(certificate.verify(createPublicKey(readFileSync(join(server.data, 'tls/cert.pem')))))
+  return Buffer.concat(await response.toArray()).toString()
+}
 
 async function createMeeting(name) {
   const host = await cr.person(name, `${server.url}/?lang=en&name=${name}&camera=off&microphone=off`, camera)
