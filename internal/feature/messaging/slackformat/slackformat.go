@@ -7,7 +7,6 @@
 package slackformat
 
 import (
-	"cmp"
 	"encoding/hex"
 	"errors"
 	"strings"
@@ -49,7 +48,13 @@ func Parse(contentType string, body []byte) (Message, error) {
 	if err != nil {
 		return Message{}, err
 	}
-	text := strings.Map(dropControl, cmp.Or(renderMessage(payload), joinParts("\n", renderNotification(payload), renderDiscord(payload))))
+	text := renderMessage(payload)
+	if text == "" {
+		text = joinParts("\n", renderNotification(payload), renderDiscord(payload))
+	} else {
+		text = joinParts("\n", formatBold(renderPlain(payload.text("title"))), text)
+	}
+	text = strings.Map(dropControl, joinParts("\n\n", text, payload.renderEach("sections", "\n\n", renderSection)))
 	text = wire.MentionSyntax.ReplaceAllString(text, "< @$1>")
 	if strings.TrimSpace(text) == "" {
 		return Message{}, ErrNoText
