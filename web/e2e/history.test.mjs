@@ -56,7 +56,7 @@ test('typing renders no row, and a new message renders only its own', { timeout 
   await bob.send('One more')
   await Promise.all([alice, bob].map((device) => device.row('One more')))
   await bob.see('.msg-receipts', 'Alice')
-  assert.equal(await alice.page.evaluate(() => window.renders), 1)
+  assert.equal(await alice.page.evaluate(() => window.renders), 2, 'its row, and its conversation in the list')
 })
 
 test('an IME composition continues while a message arrives', { timeout }, async () => {

@@ -8,6 +8,7 @@ import { createServer, request } from 'node:http'
 import { get } from 'node:https'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { checkServerIdentity } from 'node:tls'
 import { chromium, pictures, Server, until } from './lab.mjs'
 import { selected, unless } from './suites.mjs'
 
@@ -51,7 +52,7 @@ const copy = (p, action) => p.do((a) => new Promise((resolve) => {
 async function fetchVerified(url) {
   const [response] = await once(get(url, { rejectUnauthorized: false, agent: false }), 'response')
   const certificate = response.socket.getPeerX509Certificate()
-  assert.ok(certificate.checkIP(new URL(url).hostname), certificate.subjectAltName)
+  assert.ifError(checkServerIdentity(new URL(url).hostname, certificate.toLegacyObject()))
   assert.ok(certificate.verify(createPublicKey(readFileSync(join(server.data, 'tls/cert.pem')))))
   return Buffer.concat(await response.toArray()).toString()
 }

@@ -1,11 +1,14 @@
 // The installed application and its service worker.
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { execFile } from 'node:child_process'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { promisify } from 'node:util'
+import { gunzipSync, gzipSync } from 'node:zlib'
 import { chromium } from 'playwright-core'
-import { chromiumFlags, patience, pictures, Server, until } from './lab.mjs'
+import { chromiumFlags, patience, pictures, root, Server, until } from './lab.mjs'
 import { Device, emailOf } from './messaging.mjs'
 import { awaitCached, awaitServiceWorker, listStorage, startLink } from './offline.mjs'
 
@@ -15,6 +18,19 @@ const timeout = 240_000
 let context, link, alice, page
 
 const readScriptName = async () => (await page.getAttribute('script[src*="/index-"]', 'src')).split('/').at(-1)
+
+/** Builds the binary with `rename` applied to the names and contents of the embedded pages and scripts. */
+async function buildWithRenamedAssets(rename) {
+  const [assets, overlay, binary] = [join(root, 'web/dist-gzip'), join(directory, 'overlay.json'), join(directory, 'sotto')]
+  const Replace = {}
+  readdirSync(assets, { recursive: true }).filter((name) => /\.(js|html)\.gz$/.test(name)).forEach((name, i) => {
+    const copy = Replace[join(assets, rename(name))] = join(directory, `${i}.gz`)
+    writeFileSync(copy, gzipSync(rename(gunzipSync(readFileSync(join(assets, name))).toString())))
+  })
+  writeFileSync(overlay, JSON.stringify({ Replace }))
+  await promisify(execFile)('go', ['build', '-overlay', overlay, '-o', binary, './cmd/sotto'], { cwd: root })
+  return binary
+}
 
 before(async () => {
   // A private window cannot install applications, so this browser has a profile.
@@ -100,10 +116,9 @@ test('an upgrade is announced, and replaces the client and its copy', { timeout 
   // The next release differs in the name of its script, and so in that of its cache.
   const [script, [cache]] = [await readScriptName(), await page.evaluate(() => caches.keys())]
   const next = script.replace(/.{4}\.js$/, 'NEXT.js')
-  const upgraded = readFileSync(server.binary, 'latin1').replaceAll(script, next).replaceAll(cache.slice(-16), 'f'.repeat(16))
+  const upgraded = await buildWithRenamedAssets((text) => text.replaceAll(script, next).replaceAll(cache.slice(-16), 'f'.repeat(16)))
   await server.kill()
-  server.binary = join(directory, 'sotto')
-  writeFileSync(server.binary, upgraded, { encoding: 'latin1', mode: 0o755 })
+  server.binary = upgraded
   await server.start()
   link.setMode('up')
   await alice.see('.shell-banner', 'updated')
