@@ -28,7 +28,9 @@ import (
 // of the sessions, and a flag that says whether the media state follows. Everything before the flag is
 // free of SRTP keys and of values that change with time or packets.
 const (
-	handoverVersion = 13
+	handoverVersion = 14
+	// versionWithData is written unless a session has forward.Extensions.AudioLacksTransportCC.
+	versionWithData = 13
 	// versionWithoutData is written for a conference without DTLS state, so that a node of an
 	// earlier release can be its standby.
 	versionWithoutData = 12
@@ -199,6 +201,9 @@ func (s *conferenceState) code(c *plain.Coder) int {
 	version := versionWithoutData
 	for i := range s.Endpoints {
 		if _, shared := s.Endpoints[i].decodeReference(); shared || len(s.Endpoints[i].DTLS) > 0 {
+			version = max(version, versionWithData)
+		}
+		if s.Endpoints[i].Peer.Extensions.AudioLacksTransportCC {
 			version = handoverVersion
 		}
 	}

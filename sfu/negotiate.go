@@ -108,6 +108,9 @@ func (e *endpoint) answer(number int, a Answer) error {
 			if !sec.later {
 				slots[sec] = codecMaps(as, videoCodecs, audioCodecs)
 			}
+			if sec.kind == Audio && len(slots[sec]) > 0 && ext.TransportCC != 0 && !hasTransportCC(as.Extensions) {
+				ext.AudioLacksTransportCC = true
+			}
 			continue
 		}
 		if sec.pub == nil || sec.agreed || sec.later {

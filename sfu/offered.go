@@ -153,6 +153,9 @@ func (a *answering) begin(e *endpoint) error {
 	if err := checkSharedCodec(e, e.conf.publications[a.join.Requires]); err != nil {
 		return err
 	}
+	a.ext.AudioLacksTransportCC = a.ext.TransportCC != 0 && !a.stream && slices.ContainsFunc(a.answer.Sections, func(s Section) bool {
+		return s.Kind == Audio && s.SSRC != 0 && !hasTransportCC(s.Extensions)
+	})
 	cname := token(10)
 	err = e.open(cname, func(now int64) error {
 		e.sess.PeerOffers()
@@ -290,7 +293,7 @@ func (a *answering) agreeExtensions(cs *ClientSection, audio, video []Extension)
 
 // agreeCongestion takes feedback by stream from a client that offers it for all that it receives, and nothing better.
 func (a *answering) agreeCongestion(cs *ClientSection, answer *Section) {
-	if slices.ContainsFunc(answer.Extensions, func(x Extension) bool { return x.URI == rtp.URITransportCC }) ||
+	if hasTransportCC(answer.Extensions) ||
 		slices.ContainsFunc(cs.Codecs, func(c Codec) bool { return !slices.Contains(c.Feedback, FeedbackCongestion) }) {
 		return
 	}
@@ -298,6 +301,10 @@ func (a *answering) agreeCongestion(cs *ClientSection, answer *Section) {
 	for i := range answer.Codecs {
 		answer.Codecs[i].Feedback = append(answer.Codecs[i].Feedback, FeedbackCongestion)
 	}
+}
+
+func hasTransportCC(extensions []Extension) bool {
+	return slices.ContainsFunc(extensions, func(x Extension) bool { return x.URI == rtp.URITransportCC })
 }
 
 // maxMID is the longest name of a section that fits the header extension (RFC 8285 §4.2).

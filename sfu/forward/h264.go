@@ -180,7 +180,7 @@ func sendInserted(l *Leg, s *transport.Stream, payloadType uint8, index int64, t
 		l.peer.router.Counters.SendErrors++
 		return false
 	}
-	l.peer.transmitted(s.SSRC(), index, len(header)+len(payload), bwe.NoProbe, now)
+	l.transmitted(s.SSRC(), index, len(header)+len(payload), bwe.NoProbe, now)
 	return true
 }
 

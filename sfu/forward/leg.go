@@ -382,7 +382,7 @@ func (l *Leg) send(p *packet, stamp layer.Stamp, now int64) {
 	if l.track != nil {
 		l.track.forwarded++
 	}
-	id := l.peer.transmitted(l.ssrc, number, len(hdr)+len(payload), bwe.NoProbe, now)
+	id := l.transmitted(l.ssrc, number, len(hdr)+len(payload), bwe.NoProbe, now)
 	if now < l.lossyUntil && l.kind == rtp.KindVideo {
 		l.copied(id, number, now)
 		patch.Apply(payload)
@@ -415,7 +415,7 @@ func (l *Leg) leave(p *packet, now int64) {
 		return
 	}
 	r.Counters.Fillers++
-	l.peer.transmitted(l.ssrc, number, len(hdr)+1, bwe.NoProbe, now)
+	l.transmitted(l.ssrc, number, len(hdr)+1, bwe.NoProbe, now)
 }
 
 // resend answers a request for the leg's number seq, unless it is a copy of one just before. Who asks again after a round trip may do
@@ -530,7 +530,7 @@ func (l *Leg) again(number int64, least int, probe bwe.ProbeID, now int64) bool 
 		r.Counters.SendErrors++
 		return false
 	}
-	id := l.peer.transmitted(l.rtx, l.repairSeq, len(hdr)+len(b), probe, now)
+	id := l.transmitted(l.rtx, l.repairSeq, len(hdr)+len(b), probe, now)
 	if now < l.lossyUntil && probe == bwe.NoProbe {
 		l.copied(id, number, now)
 	}

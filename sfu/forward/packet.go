@@ -9,6 +9,10 @@ import (
 // Extensions are the header extension ids that one session negotiated (RFC 8285); 0 means that it does without.
 type Extensions struct {
 	MID, RID, RepairedRID, TransportCC, AbsSendTime, AudioLevel, Orientation, Dependency uint8
+
+	// AudioLacksTransportCC says that an audio section has declined the transport-wide sequence number,
+	// as Firefox ESR 128 does.
+	AudioLacksTransportCC bool
 }
 
 // each calls f for every extension.
@@ -104,18 +108,26 @@ func (l *Leg) appendHeader(dst []byte, p *packet, payloadType uint8, ssrc uint32
 		l.peer.router.dependency = stamp.AppendDependency(l.peer.router.dependency[:0], &p.info, dep)
 		dep = l.peer.router.dependency
 	}
-	l.peer.transportSeq++
-	tcc := [2]byte{byte(l.peer.transportSeq >> 8), byte(l.peer.transportSeq)}
 	ast := rtp.AbsSendTime(now)
 
 	w := rtp.BeginExtensions(dst)
 	w.Add(ids.MID, l.mid)
-	w.Add(ids.TransportCC, tcc[:])
+	if !l.isUnreported() {
+		l.peer.transportSeq++
+		tcc := [2]byte{byte(l.peer.transportSeq >> 8), byte(l.peer.transportSeq)}
+		w.Add(ids.TransportCC, tcc[:])
+	}
 	w.Add(ids.AbsSendTime, ast[:])
 	addPresent(&w, ids.AudioLevel, p.audioLevel)
 	addPresent(&w, ids.Orientation, p.orientation)
 	addPresent(&w, ids.Dependency, dep)
 	return w.End()
+}
+
+// isUnreported reports whether the receiver's transport-wide feedback omits the leg's packets. They
+// get no number, because the estimator would count them as lost.
+func (l *Leg) isUnreported() bool {
+	return l.peer.ext.AudioLacksTransportCC && l.kind == rtp.KindAudio
 }
 
 func addPresent(w *rtp.ExtensionWriter, id uint8, v []byte) {

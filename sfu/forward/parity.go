@@ -118,7 +118,7 @@ func (l *Leg) sendParity(now int64) {
 			continue
 		}
 		p.router.Counters.Parity++
-		p.transmitted(l.fec, l.paritySeq, len(hdr)+len(payload), bwe.NoProbe, now)
+		l.transmitted(l.fec, l.paritySeq, len(hdr)+len(payload), bwe.NoProbe, now)
 	}
 }
 

@@ -114,8 +114,9 @@ func (p *Peer) Estimate() uint64 {
 
 // transmitted notes a packet that left as number of the stream ssrc, under the peer's current transport-wide number. It returns the
 // estimator's id of it, 0 without one.
-func (p *Peer) transmitted(ssrc uint32, number int64, size int, probe bwe.ProbeID, now int64) (id int64) {
-	if p.out.est == nil {
+func (l *Leg) transmitted(ssrc uint32, number int64, size int, probe bwe.ProbeID, now int64) (id int64) {
+	p := l.peer
+	if p.out.est == nil || l.isUnreported() {
 		return 0
 	}
 	if p.out.since == 0 {
@@ -324,7 +325,7 @@ func (l *Leg) pad(id bwe.ProbeID, now int64) bool {
 		l.peer.router.Counters.SendErrors++
 		return false
 	}
-	l.peer.transmitted(ssrc, number, len(hdr)+len(padding), id, now)
+	l.transmitted(ssrc, number, len(hdr)+len(padding), id, now)
 	return true
 }
 

@@ -107,6 +107,9 @@ func (s *PeerState) Code(c *plain.Coder) {
 		plain.Int(c, &s.Estimate)
 		plain.Int(c, &s.Skips)
 	}
+	if !c.Before(14) {
+		c.Bool(&s.Extensions.AudioLacksTransportCC)
+	}
 }
 
 // Code describes the state to a Coder.

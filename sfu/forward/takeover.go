@@ -90,7 +90,7 @@ func sendPadding(l *Leg, s *transport.Stream, payloadType uint8, index, now int6
 		l.peer.router.Counters.SendErrors++
 		return
 	}
-	l.peer.transmitted(s.SSRC(), index, len(hdr)+1, bwe.NoProbe, now)
+	l.transmitted(s.SSRC(), index, len(hdr)+1, bwe.NoProbe, now)
 }
 
 // RestoreView sets the view of a restored leg. Unlike SetView it leaves the choice of layers alone,

@@ -7,8 +7,6 @@ import { chromium, firefox, link, pictures, sameSecurityCode, Server, until } fr
 import { selected, unless } from './suites.mjs'
 
 const server = new Server()
-// Old Firefox needs so much CPU time that two cores cannot carry this meeting at the usual frame rate.
-const fps = process.env.SOTTO_FIREFOX ? 4 : 12
 let cr
 let ff
 let room
@@ -47,7 +45,7 @@ async function flows(list) {
 }
 
 test('a meeting is opened from the start page', { timeout: 120_000 }, async () => {
-  ann = await cr.person('Ann', `${server.url}/?lang=en`, { tone: 523, hue: 200, fps })
+  ann = await cr.person('Ann', `${server.url}/?lang=en`, { tone: 523, hue: 200 })
   await shot(ann, 'start.png')
   await ann.page.fill('input[name=name], #name, input[autocomplete=name]', 'Ann')
   await ann.page.click('[data-action=new]')
@@ -61,8 +59,8 @@ test('a meeting is opened from the start page', { timeout: 120_000 }, async () =
 })
 
 test('two Chromium and a Firefox see each other move and hear each other', { timeout: 180_000 }, async () => {
-  ben = await cr.person('Ben', link(server, room, 'Ben'), { tone: 784, hue: 30, fps })
-  cleo = await ff.person('Cleo', link(server, room, 'Cleo'), { tone: 1175, hue: 120, fps })
+  ben = await cr.person('Ben', link(server, room, 'Ben'), { tone: 784, hue: 30 })
+  cleo = await ff.person('Cleo', link(server, room, 'Cleo'), { tone: 1175, hue: 120 })
   for (const p of everybody()) await p.seesAndHears(others(p))
   assert.deepEqual(await cleo.names(), ['Ann', 'Ben', 'Cleo'])
   await sameSecurityCode(everybody())
@@ -179,7 +177,7 @@ test('who comes late knocks, waits, is let in and reads what was written', { tim
   }
   await choose('lobby')
   await until('others have to knock', () => cleo.do(() => window.sotto.state.door.lobby))
-  const dora = await ff.person('Dora', link(server, room, 'Dora'), { tone: 330, hue: 300, fps })
+  const dora = await ff.person('Dora', link(server, room, 'Dora'), { tone: 330, hue: 300 })
   await until('Dora waits', () => dora.do(() => document.querySelector('.waits')?.checkVisibility() ?? false))
   assert.equal((await cleo.names()).includes('Dora'), false)
   await ann.page.click('.knocks [data-action=admit]')
@@ -231,7 +229,7 @@ test('a change of network restarts ICE and media goes on', { timeout: 120_000 },
 
 test('a narrow screen, in Japanese', { skip: unless('browsers'), timeout: 90_000 }, async () => {
   const phone = await cr.person('Dora', `${server.url}/m/${room}?name=Dora&autojoin=1&lang=ja`, {
-    tone: 330, hue: 300, fps, viewport: { width: 390, height: 780 }, scheme: 'light',
+    tone: 330, hue: 300, viewport: { width: 390, height: 780 }, scheme: 'light',
   })
   await until('Dora sees everybody', async () => Object.keys(await phone.hashes()).length === 4)
   await shot(phone, 'phone-ja.png')
