@@ -3,6 +3,7 @@ package appliance
 import (
 	"fmt"
 	"net/netip"
+	"os"
 	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
@@ -50,7 +51,8 @@ func (b banner) print() {
 	for _, u := range b.remoteURLs() {
 		fmt.Fprintf(&text, "               %s\n", u)
 	}
-	if file := datadir.OwnerToken(b.DataDir); b.ownerToken == "" {
+	// The journal keeps the output, and operators paste it into requests for help.
+	if file := datadir.OwnerToken(b.DataDir); b.ownerToken == "" || os.Getenv("JOURNAL_STREAM") != "" {
 		fmt.Fprintf(&text, "  Owner token  in %s\n", file)
 	} else {
 		fmt.Fprintf(&text, "  Owner token  %s\n               printed only once; it is kept in %s\n", b.ownerToken, file)
