@@ -41,13 +41,22 @@ func TestMeetingsQuickStart(t *testing.T) {
 	m.run(adaptCommands(readBlock(t, "start/meetings.md", "useradd")))
 	m.run(adaptCommands(fmt.Sprintf("cat >> %s <<'END'\n%sacme.directory = %q\nEND", configFile, readBlock(t, "start/meetings.md", "public_addresses"), ca.Directory)))
 	printed := strings.Fields(m.run(readBlock(t, "start/meetings.md", "owner-token")))
-	awaitCertificate(t, ca).holdMeeting(printed[len(printed)-1]).leave()
+	ownerToken := printed[len(printed)-1]
+	awaitCertificate(t, ca).holdMeeting(ownerToken).leave()
+	if strings.Contains(m.run("journalctl -u sotto-edge"), ownerToken) {
+		t.Error("the journal has the owner token")
+	}
 
 	report := m.run(readBlock(t, "start/meetings.md", "doctor"))
 	if t.Log(report); strings.Contains(report, " setup ") {
 		t.Error("the report advises the command setup, which sotto-edge lacks")
 	}
 	m.run("systemd-analyze security --threshold=20 sotto-edge.service; systemctl reload sotto-edge; sotto-edge ctl conferences")
+
+	run(t, "cp", findArtifact(t, runtime.GOARCH+".deb"), shared)
+	m.run(adaptCommands(readBlock(t, "operate/sotto-edge.md", "systemctl disable")))
+	m.await(readBlock(t, "operate/sotto-edge.md", "journalctl"), "Claim code", "Setup code", "administrator of example.org")
+	awaitCertificate(t, ca).holdMeeting(ownerToken).leave()
 }
 
 func TestOrganizationQuickStart(t *testing.T) {
