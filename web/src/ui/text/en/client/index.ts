@@ -28,7 +28,7 @@ export default {
   'start.name': 'Your name',
   'start.name.placeholder': 'How others will see you',
   'start.owner': 'Owner token',
-  'start.owner.help': 'It lets the owner of this server create meetings, and was printed when the server started.',
+  'start.owner.help': 'It lets the owner of this server create meetings. It is in the server’s file owner-token.',
 
   'when': '{day}, {from}–{to}',
   'plan.untitled': 'Meeting',

@@ -29,7 +29,7 @@ export default {
   'start.name': 'お名前',
   'start.name.placeholder': '参加者に表示される名前',
   'start.owner': '所有者トークン',
-  'start.owner.help': 'サーバーの所有者が会議を作成するためのトークンです。サーバーの起動時に表示されます。',
+  'start.owner.help': 'サーバーの所有者が会議を作成するためのトークンです。サーバーの owner-token ファイルにあります。',
 
   'when': '{day} {from}〜{to}',
   'plan.untitled': '会議',
