@@ -16,6 +16,7 @@ beforeEach(() => {
     close(): void { this.closed = true; }
   }
   const element = { append() {}, remove() {} };
+  vi.stubGlobal('RTCPeerConnection', class {});
   vi.stubGlobal('document', { addEventListener() {}, removeEventListener() {}, createElement: () => element, body: element });
   vi.stubGlobal('addEventListener', () => {});
   vi.stubGlobal('navigator', {});
