@@ -106,7 +106,7 @@ test('a call leaves no room in the list of rooms', options, async () => {
 test('the gateway stays until the browser has read why a call failed', options, async (t) => {
   const devtools = await alice.page.context().newCDPSession(alice.page)
   const frames = []
-  for (const way of ['Sent', 'Received']) devtools.on(`Network.webSocketFrame${way}`, ({ response }) => frames.push(JSON.parse(response.payloadData).type))
+  for (const way of ['Sent', 'Received']) devtools.on(`Network.webSocketFrame${way}`, ({ response }) => response.payloadData.startsWith('{') && frames.push(JSON.parse(response.payloadData).type))
   await devtools.send('Network.enable')
   t.after(() => devtools.detach())
   await dial(alice, '911')
@@ -256,7 +256,7 @@ test('a third member ends the call before it gets the keys', options, async (t) 
   const { room, hostToken } = await (await created).json()
   const sent = []
   const devtools = await alice.page.context().newCDPSession(alice.page)
-  devtools.on('Network.webSocketFrameSent', ({ response }) => sent.push(JSON.parse(response.payloadData)))
+  devtools.on('Network.webSocketFrameSent', ({ response }) => response.payloadData.startsWith('{') && sent.push(JSON.parse(response.payloadData)))
   await devtools.send('Network.enable')
   const guest = await Device.open(browser, server, 'Eve', `/m/${room}?name=Eve&camera=off#host=${hostToken}`)
   t.after(() => guest.page.close())
