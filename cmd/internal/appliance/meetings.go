@@ -23,7 +23,7 @@ func (a *Appliance) openMeetings(context.Context) (err error) {
 	}
 	a.relay = &meetingrelay.Link{Server: a.turn, Public: public}
 	cfg := meetings.Config{
-		Settings: a.Settings, DataDir: a.DataDir, URL: a.HTTPS.URL, Seed: c.Seed, Tokens: c.Tokens, Rooms: c.Rooms, Database: c.Database,
+		Edition: a.Options.Edition, Settings: a.Settings, DataDir: a.DataDir, URL: a.HTTPS.URL, Seed: c.Seed, Tokens: c.Tokens, Rooms: c.Rooms, Database: c.Database,
 		HTTPS: a.HTTPS.Mux, PublicHTTPSPort: a.HTTPS.publicPort, Certificate: a.HTTPS.Certificate, Public: public, Sockets: &a.Options.Process.Sockets,
 		Grants: a.Access, ICE: a.relay, Accounts: a.Accounts, Events: c.Events, Activity: c.Events.Activity, Log: a.Log, Metrics: a.Metrics,
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/bpf/fanout"
+	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -65,9 +66,9 @@ func (f fanOut) describe() doctor.Line {
 	return line
 }
 
-func (f fanOut) report(log *slog.Logger, metrics *obs.Metrics) {
+func (f fanOut) report(program edition.Edition, log *slog.Logger, metrics *obs.Metrics) {
 	if devices, err := f.listDevices(); devices == "" {
-		log.Info("media is sent through sockets", "reason", oneline.Format(err))
+		log.Info("media is sent through sockets", "reason", program.RenameCommands(oneline.Format(err)))
 	} else {
 		log.Info("media is sent through kernel fan-out", "interfaces", devices)
 	}

@@ -67,7 +67,7 @@ func openMedia(cfg Config, service *signaling.Service, observer sfu.Observer, re
 	}
 	sfu.FollowPublicAddresses(m.Node, cfg.Public.ListForMedia)
 	m.steering.expose(m.metrics)
-	m.fanOut.report(cfg.Log, m.metrics)
+	m.fanOut.report(cfg.Edition, cfg.Log, m.metrics)
 	if cfg.Settings.Media.TCP {
 		m.serveICETCP(cfg.HTTPS, cfg.Log)
 	}

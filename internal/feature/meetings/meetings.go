@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/component"
+	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/refusals"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/cascade"
@@ -44,6 +45,7 @@ const reconnectDelay = time.Second
 
 // Config configures [Open].
 type Config struct {
+	Edition  edition.Edition
 	Settings config.Config
 	DataDir  string
 	URL      string // base URL of links
