@@ -2,6 +2,7 @@ package record_test
 
 import (
 	"bufio"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -19,6 +20,7 @@ const crashDirectory = "SOTTO_RECORD_CRASH_DIRECTORY"
 // TestMain lets the test binary be the process that is killed.
 func TestMain(m *testing.M) {
 	if dir := os.Getenv(crashDirectory); dir != "" {
+		flag.Parse() // newSignal reads -test.short
 		recordForEver(dir)
 	}
 	os.Exit(m.Run())
