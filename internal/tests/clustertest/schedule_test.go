@@ -58,6 +58,7 @@ func TestScheduledMeetingIsHostedAndEndedOnAnyNode(t *testing.T) {
 	organizer := m.join("organizer", withoutVideo, func(_ *meeting, cfg *probe.Config) { cfg.Client.Token = token.Token })
 	must.Succeed(t, organizer.SetDoor(must.Context(t), wire.Door{}))
 	ann, ben := m.join("ann", withoutVideo), m.join("ben", withoutVideo)
+	m.waitForMedia() // a DTLS handshake does not survive a takeover
 	must.Succeed(t, client.HandOverAndLeave(must.Context(t), organizer.Client, ann.Participant()))
 
 	killProtectedOwner(t, m)
