@@ -17,7 +17,9 @@ import { needsTool } from './require.mjs'
 function createRelease(dir) {
   const run = (program, args, input) => execFileSync(program, args, { cwd: dir, input, maxBuffer: 2 ** 30 })
   const content = readFileSync(binary)
-  content.write('9', content.indexOf(readFileSync(new URL('../../internal/version/VERSION', import.meta.url))))
+  const number = readFileSync(new URL('../../internal/version/VERSION', import.meta.url), 'latin1')
+  // The rules of time zones end like versions: ",M11.1.0".
+  content.write('9', content.toString('latin1').search(`(?<!,M1?)${number.replaceAll('.', '\\.')}`))
   mkdirSync(join(dir, 'release'))
   writeFileSync(join(dir, 'release/sotto'), content, { mode: 0o755 })
   const version = String(run('release/sotto', ['version'])).split(' ')[1]

@@ -13,7 +13,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,11 +29,15 @@ import (
 // Renumber copies a binary with another major version, without a build. It returns the copy and its version.
 func Renumber(t testing.TB, binary string, major int) (path, renumbered string) {
 	t.Helper()
-	content, number := must.Get(os.ReadFile(binary))(t), []byte(version.Number()+"\n")
-	if n := bytes.Count(content, number); n != 1 {
-		t.Fatalf("%s has the file VERSION %d times", binary, n)
+	content := must.Get(os.ReadFile(binary))(t)
+	// The rules of time zones end like versions: ",M11.1.0".
+	matches := slices.DeleteFunc(regexp.MustCompile(regexp.QuoteMeta(version.Number())+"\n").FindAllIndex(content, -1), func(match []int) bool {
+		return bytes.Contains(content[match[0]-3:match[0]], []byte(",M"))
+	})
+	if len(matches) != 1 {
+		t.Fatalf("%s has the file VERSION %d times", binary, len(matches))
 	}
-	content[bytes.Index(content, number)] = byte('0' + major)
+	content[matches[0][0]] = byte('0' + major)
 	path = filepath.Join(t.TempDir(), "sotto")
 	must.Succeed(t, os.WriteFile(path, content, 0o755))
 	return path, strings.Fields(string(must.Get(exec.Command(path, "version").Output())(t)))[1]
