@@ -128,7 +128,8 @@ func (l lab) expectLeaverLosesAccess(name string, remove func()) {
 	var meeting signaling.Meeting
 	var own, other signaling.TokenReply
 	asUser := user.Identity().Appliance(l.Transport)
-	l.decode(l.send(asUser, "POST", l.URL+"/api/v1/meetings", "", "{}"), &meeting)
+	// The colleague owns the meeting, because those of a leaver end.
+	l.decode(l.send(l.Admin.Identity().Appliance(l.Transport), "POST", l.URL+"/api/v1/meetings", "", "{}"), &meeting)
 	l.decode(l.send(asUser, "POST", l.URL+"/api/v1/meetings/"+meeting.Room+"/token", "", "{}"), &own)
 	l.decode(l.send(l.Admin.Identity().Appliance(l.Transport), "POST", l.URL+"/api/v1/meetings/"+meeting.Room+"/token", "", "{}"), &other)
 	join := func(token string) (*client.Client, error) {
