@@ -105,3 +105,23 @@ func TestStaleAudioReport(t *testing.T) {
 		})
 	}
 }
+
+// A participant who is asked for consent sends only reports between the stale frames and the fresh ones.
+func TestReportsBetweenStaleAndFreshFrames(t *testing.T) {
+	const captured, arrived, fresh = -5700 * ms, 5 * sec, 30 * sec
+	for name, id := range map[string]uint32{"the same layer": 7, "another layer": 8} {
+		t.Run(name, func(t *testing.T) {
+			frame, dir := newSignal(t).Frames[0], t.TempDir()
+			rec, s := startSuspended(t, dir, rtp.KindVideo, rtp.VP8, captured)
+			s.stalled = arrived - captured
+			s.send(0, frame, true)
+			for at := s.stalled; at < fresh; at += sec {
+				s.report(at)
+			}
+			s.id = id
+			sendVideo(s, frame, fresh, fresh+7*sec)
+			_, m := finish(t, dir, rec)
+			checkEnd(t, m.Tracks[0], record.SyncReports, float64(captured+fresh)/1e9+7)
+		})
+	}
+}

@@ -43,8 +43,8 @@ type timeline struct {
 	origin originEstimator
 
 	// Reports that follow the last packet before a stop of the sender's clock may describe either side of it.
-	tentative bool            // origin includes reports that no packet has followed
-	confirmed originEstimator // origin without them
+	tentative bool            // origin includes a report that no packet has followed
+	confirmed originEstimator // origin without it
 }
 
 // streamClock is the last sender report of one stream.
@@ -190,10 +190,9 @@ func (t *timeline) reported(stream uint32, ntp int64, ts uint32) {
 	case !t.started || stream != t.stream:
 	case len(t.held) > 0: // where the track lies is not clear
 		t.unread = true
+	case t.tentative: // a pause has one vote, however long it lasts
 	default:
-		if !t.tentative {
-			t.tentative, t.confirmed = true, t.origin
-		}
+		t.tentative, t.confirmed = true, t.origin
 		t.anchor(c)
 	}
 }
