@@ -24,14 +24,20 @@ function keepKeys() {
 export function keepAudio() {
   const channel = new BroadcastChannel('frames')
   const { get, set } = Object.getOwnPropertyDescriptor(RTCEncodedAudioFrame.prototype, 'data')
+  const unencrypted = new WeakMap()
   Object.defineProperty(RTCEncodedAudioFrame.prototype, 'data', {
     get,
     set(transformed) {
-      const plaintext = new Uint8Array(this.getMetadata().sequenceNumber === undefined ? get.call(this) : transformed)
-      if (plaintext.length > 24) channel.postMessage(plaintext.slice(4, 24))
+      if (this.getMetadata().sequenceNumber === undefined) unencrypted.set(this, get.call(this))
       set.call(this, transformed)
     },
   })
+  const { write } = WritableStreamDefaultWriter.prototype
+  WritableStreamDefaultWriter.prototype.write = function (frame) {
+    const plaintext = frame instanceof RTCEncodedAudioFrame && new Uint8Array(unencrypted.get(frame) ?? frame.data)
+    if (plaintext && plaintext.length > 24) channel.postMessage(plaintext.slice(4, 24))
+    return write.call(this, frame)
+  }
 }
 
 /** Returns the `prepare` option of a person whose keys are kept. keepFrames runs in the frame worker. */
