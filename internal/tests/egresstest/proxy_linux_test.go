@@ -7,7 +7,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -22,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/s3test"
 	"github.com/sotto-edge/sotto/internal/lab/siptest"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/kms/channel"
@@ -53,9 +53,7 @@ func TestTransparentProxy(t *testing.T) {
 
 // testCalls covers the requests of one appliance and its child services.
 func testCalls(t *testing.T, n *network) {
-	n.mux.HandleFunc("GET mock.example.net/backups/{$}", func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = io.WriteString(w, "<ListBucketResult></ListBucketResult>")
-	})
+	n.publish(t, "mock.example.net/sotto", s3test.Start(t).URL)
 	key, _ := appliancelab.NewBackupKey(t)
 	site := messaginglab.Start(t, fmt.Sprintf(`
 [webhooks]
@@ -65,12 +63,12 @@ endpoint = "https://mock.example.net"
 sample_ratio = 1.0
 [backup]
 keys = [%q]
-to = ["https://mock.example.net/backups?region=test"]
+to = ["https://mock.example.net/sotto?region=test"]
 credentials_file = %q
 [messaging]
 files_bucket = "https://mock.example.net/files?region=test"
 files_credentials = "id:secret"
-`, key.Recipient(), lab.WriteFile(t, "credentials", "id:secret")))
+`, key.Recipient(), lab.WriteFile(t, "credentials", s3test.Credentials)))
 	ctx, alice := must.Context(t), site.Admin
 	bob := must.Get(site.SignUp(ctx, "Bob"))(t)
 	subscribeToPush(t, site, bob, "https://mock.example.net/push")
@@ -92,7 +90,7 @@ files_credentials = "id:secret"
 	n.awaitRequests(t,
 		"POST mock.example.net/operator", "POST mock.example.net/user", "POST mock.example.net/push", "POST mock.example.net/v1/traces",
 		"GET mock.example.net/sso/.well-known/openid-configuration", "PUT mock.example.net/files/",
-		"PUT mock.example.net/backups/core/", "PUT mock.example.net/backups/kms/", "PUT mock.example.net/backups/identity/")
+		"PUT mock.example.net/sotto/core/", "PUT mock.example.net/sotto/kms/", "PUT mock.example.net/sotto/identity/")
 
 	// Only the proxy knows that this name is private, so only the proxy can refuse it.
 	denied := regexp.MustCompile(`DENIED/(403|200) .* CONNECT wiki\.example\.net:443`)
