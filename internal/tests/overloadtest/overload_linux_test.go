@@ -113,9 +113,10 @@ func TestOverloadSparesRunningMeetings(t *testing.T) {
 	}
 }
 
-// refuseJoins lowers the quota until the node stays in the last stage.
+// refuseJoins lowers the quota until the node stays in the last stage. It does so slowly, because
+// the node pauses for seconds before it reduces the oldest meeting.
 func (n *limitedNode) refuseJoins() {
-	n.rampDown(0.8, "refusal of joins", func() bool {
+	n.rampDown(0.95, "refusal of joins", func() bool {
 		return n.readMetric("sotto_sfu_shards_video_reduction_level") >= 32 && n.readMetric(stageMetric) == 3
 	})
 }
