@@ -130,13 +130,14 @@ export const unless = (name) => !selected(name) && `runs with SOTTO_SUITE=${name
 
 /**
  * The files that run alone. Without CPU time, browsers reduce their video resolution, miss the deadline of an MLS commit and lose their
- * sessions, calls ring out, and clicks in the full Chromium time out.
+ * sessions, calls ring out, live streams fall behind, and clicks in the full Chromium time out.
  */
 export const exclusive = [
   'meeting.test.mjs', 'layers.test.mjs', 'workday.test.mjs', 'e2ee.test.mjs', 'devices.test.mjs', 'largegroup.test.mjs', 'secrecy.test.mjs',
   'cluster.test.mjs', 'edge.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs', 'handover.test.mjs', 'captions-cluster.test.mjs', 'dialpad-cluster.test.mjs',
   'codecs.test.mjs', 'svc.test.mjs', 'effects.test.mjs', 'engines.test.mjs', 'poornetwork.test.mjs', 'speaker.test.mjs', 'oldbrowsers.test.mjs', 'oldfirefox.test.mjs',
   'encoders.test.mjs', 'together.test.mjs', 'video.test.mjs', 'roomsystem.test.mjs', 'assistant.test.mjs', 'dtx.test.mjs', 'sites.test.mjs',
+  'recording.test.mjs', 'streaming.test.mjs',
 ]
 
 /** The files in which `chromium()` starts the full browser instead of the headless shell, for its passkeys, policies, codecs and the like. */
