@@ -3,6 +3,7 @@
 package installtest
 
 import (
+	"compress/gzip"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -96,10 +97,27 @@ func TestBinaryIsVerifiedAndUpgradedByHand(t *testing.T) {
 	must.Succeed(t, contains(m.run(verify), "paths match"))
 
 	binary, next := releasetest.Renumber(t, shared+"/sotto", 9)
-	modified := strings.ReplaceAll(string(must.Get(os.ReadFile(binary))(t)), "<!doctype html>", "<!DOCTYPE html>")
-	writeFile(t, shared+"/sotto", modified, 0o755)
+	writeFile(t, shared+"/sotto", replaceIndexPage(t, binary), 0o755)
 	must.Succeed(t, contains(m.run("cd /mnt/test\n"+readBlock(t, "operate/upgrading.md", "/usr/local/bin/sotto")), " to "+next))
 	m.expectFailure(verify, "/sign-in")
+}
+
+// replaceIndexPage returns the content of a binary with another page in place of its embedded index.html.
+func replaceIndexPage(t *testing.T, binary string) string {
+	compress := func(padding int) string {
+		var page strings.Builder
+		w := gzip.NewWriter(&page)
+		w.Extra = make([]byte, padding)
+		must.Get(fmt.Fprint(w, "<!doctype html><title>Modified</title>"))(t)
+		must.Succeed(t, w.Close())
+		return page.String()
+	}
+	genuine := string(must.Get(os.ReadFile(checkout + "/web/dist-gzip/index.html.gz"))(t))
+	before, after, found := strings.Cut(string(must.Get(os.ReadFile(binary))(t)), genuine)
+	if !found {
+		t.Fatal("the binary does not contain the compressed index.html")
+	}
+	return before + compress(len(genuine)-len(compress(0))) + after
 }
 
 // TestAptRepository installs from the repository as docs/operate/install.md says, unless its index is forged (L3).
