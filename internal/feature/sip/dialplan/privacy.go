@@ -30,7 +30,7 @@ func CutPrivacyPrefix(input, region, outsidePrefix string) (dialed string, withh
 				return outside + rest, slices.Contains(privacyCodes, code)
 			}
 		}
-		// Extensions, meeting codes and area codes have the same digits, but no national number after them.
+		// Extensions, meeting codes and area codes have the same digits, but no complete number after them.
 		for _, code := range japanCallerIDCodes {
 			rest, found := strings.CutPrefix(input, outside+code)
 			if found && region == "JP" && (isJapaneseDialString(rest) || outside == "" && isJapaneseDialString(strings.TrimPrefix(rest, outsidePrefix))) {
@@ -43,7 +43,7 @@ func CutPrivacyPrefix(input, region, outsidePrefix string) (dialed string, withh
 
 func isJapaneseDialString(input string) bool {
 	_, err := Parse(TrimKeys(input), "JP")
-	return err == nil && strings.HasPrefix(input, "0")
+	return err == nil && (strings.HasPrefix(input, "0") || strings.HasPrefix(input, "+"))
 }
 
 // RemovePrivacyCode returns a trunk's dial prefix without a code that withholds the caller ID. The same
