@@ -61,3 +61,23 @@ func TestUnreadableTLSKeyIsReported(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestSelfSignedCertificateIsExplained(t *testing.T) {
+	for _, tt := range []struct {
+		host, certFile string
+		proxy, want    bool
+	}{
+		{"meet.sotto.test", "", false, true},
+		{"198.18.0.1", "", false, true},
+		{"meet.sotto.test", "own.pem", false, false},
+		{"meet.sotto.test", "", true, false},
+	} {
+		var out strings.Builder
+		p := &plan{Config: Config{Stderr: &out}, dataDir: t.TempDir()}
+		p.appliance.Server.URL, p.appliance.TLS.CertFile, p.BehindProxy = "https://"+tt.host, tt.certFile, tt.proxy
+		must.Succeed(t, installer{plan: p}.awaitCertificate(t.Context()))
+		if strings.Contains(out.String(), "needs a public DNS name") != tt.want {
+			t.Errorf("%+v: printed %q", tt, &out)
+		}
+	}
+}

@@ -40,6 +40,10 @@ func (in installer) awaitCertificate(ctx context.Context) error {
 	p := in.plan
 	name := autocert.Decide(p.appliance, datadir.TLS(p.dataDir)).Name
 	if name == "" {
+		if p.appliance.ACMEName() == "" && p.appliance.TLS.CertFile == "" && !p.BehindProxy {
+			p.report("Certificate", "self-signed, because ACME needs a public DNS name; browsers show a warning.\n"+
+				"To use your own, set tls.cert_file and tls.key_file.")
+		}
 		return nil
 	}
 	err := in.server.await(ctx, certificateTimeout, func() error {

@@ -40,6 +40,9 @@ func TestSetupWithoutSystemd(t *testing.T) {
 	if code != 0 || link == nil || !strings.Contains(report, "/console/") || !strings.Contains(report, "encrypted with your organization's keys") {
 		t.Fatalf("exit code %d:\n%s", code, report)
 	}
+	if !strings.Contains(report, "ACME needs a public DNS name") {
+		t.Errorf("the self-signed certificate is not explained:\n%s", report)
+	}
 	if out, err := lab.RunCombined(t, setup...); err == nil || !strings.Contains(out, "already holds an installation") {
 		t.Errorf("a second setup: %v\n%s", err, out)
 	}
