@@ -30,6 +30,9 @@ func run() error {
 	pinFile := flag.String("pin-file", "", "file whose first line is the PIN")
 	create := flag.Bool("create", false, "create the key, which must not exist yet, and exit")
 	flag.Parse()
+	if err := seal.Harden(); err != nil { // the root key and the PIN pass through this process
+		return err
+	}
 	text, err := os.ReadFile(*pinFile)
 	if err != nil {
 		return err

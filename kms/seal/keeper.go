@@ -1,6 +1,7 @@
 package seal
 
 import (
+	"bytes"
 	"crypto/cipher"
 	"crypto/rand"
 	"crypto/sha256"
@@ -43,10 +44,19 @@ func newSealing(kind string, key []byte) (*sealing, error) {
 	}
 	copy(m.b, key)
 	clear(key)
-	sum := sha256.New()
-	sum.Write([]byte("sotto kms keeper 1\x00"))
-	sum.Write(m.b)
-	return &sealing{kind + " " + hex.EncodeToString(sum.Sum(nil)[:4]), m}, nil
+	zeroizeStack() // grows the stack now, so that no earlier one is left with the key
+	id := hashKey(m.b)
+	zeroizeStack()
+	return &sealing{kind + " " + id, m}, nil
+}
+
+// hashKey returns the digest that identifies a seal key. It leaves copies of the key on the stack,
+// but none on the heap.
+//
+//go:noinline
+func hashKey(key []byte) string {
+	sum := sha256.Sum256(append(append(make([]byte, 0, sha256.BlockSize), "sotto kms keeper 1\x00"...), key...))
+	return hex.EncodeToString(sum[:4])
 }
 
 func (s *sealing) ID() string { return s.id }
@@ -72,10 +82,15 @@ func (s *sealing) Close() error {
 	return nil
 }
 
-var encoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
+const alphabet = "abcdefghijklmnopqrstuvwxyz234567"
+
+var encoding = base32.NewEncoding(alphabet).WithPadding(base32.NoPadding)
 
 // fileMark begins the one line of a file with a sealing key.
 const fileMark = "sotto-seal-key-1 "
+
+// maxFileBytes is how much of a key file is read.
+const maxFileBytes = 200
 
 // NewFile makes a file with a fresh sealing key, readable by its owner only. apart is the folder that it must not be in: who gets hold of
 // the database must not get this along with it.
@@ -89,7 +104,8 @@ func NewFile(path, apart string) (Keeper, error) {
 	}
 	key := make([]byte, keyLen)
 	_, _ = rand.Read(key)
-	line := []byte(fileMark + encoding.EncodeToString(key) + "\n")
+	line := append(make([]byte, 0, maxFileBytes), fileMark...) // one buffer, so that clear reaches every copy
+	line = append(encoding.AppendEncode(line, key), '\n')
 	_, err = f.Write(line)
 	clear(line)
 	// What it opens is written elsewhere, and must never be there without it: nor without its name.
@@ -117,12 +133,13 @@ func OpenFile(path, apart string) (Keeper, error) {
 	if !info.Mode().IsRegular() || info.Mode().Perm()&0o077 != 0 {
 		return nil, fmt.Errorf("seal: %s has mode %v: it must be a regular file readable only by its owner (chmod 0400)", path, info.Mode())
 	}
-	text, err := io.ReadAll(io.LimitReader(f, 200))
-	if err != nil {
+	text := make([]byte, maxFileBytes)
+	defer clear(text)
+	n, err := f.ReadAt(text, 0)
+	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("seal: %w", err)
 	}
-	defer clear(text)
-	keeper, err := ParseKeyFile(text)
+	keeper, err := ParseKeyFile(text[:n])
 	if errors.Is(err, errNotKeyFile) {
 		return nil, fmt.Errorf("seal: %s is not a seal key file", path)
 	}
@@ -133,12 +150,33 @@ var errNotKeyFile = errors.New("seal: not a seal key file")
 
 // ParseKeyFile returns the key in the contents of a seal key file.
 func ParseKeyFile(text []byte) (Keeper, error) {
-	rest, ok := strings.CutPrefix(strings.TrimSuffix(string(text), "\n"), fileMark)
-	key, err := encoding.DecodeString(rest)
-	if !ok || err != nil || len(key) != keyLen {
+	key := make([]byte, keyLen)
+	defer clear(key)
+	if rest, ok := bytes.CutPrefix(text, []byte(fileMark)); !ok || !decodeKey(key, rest) {
 		return nil, errNotKeyFile
 	}
 	return newSealing("file", key)
+}
+
+// decodeKey reports whether text is the base32 of a key, and decodes it. Like encoding.Decode it ignores
+// line breaks, but that function would leave a copy of the text on the heap.
+func decodeKey(key, text []byte) bool {
+	var pending uint16
+	digits, wanted := 0, encoding.EncodedLen(len(key))
+	for _, c := range text {
+		if c == '\r' || c == '\n' {
+			continue
+		}
+		value := strings.IndexByte(alphabet, c)
+		if digits++; value < 0 || digits > wanted {
+			return false
+		}
+		pending = pending<<5 | uint16(value)
+		if bits := 5 * digits; bits%8 < 5 { // this digit completes a byte
+			key[bits/8-1] = byte(pending >> (bits % 8))
+		}
+	}
+	return digits == wanted
 }
 
 // outside says whether a path is outside a folder, wherever links lead.

@@ -2,6 +2,7 @@ package seal
 
 import (
 	"fmt"
+	"runtime"
 	"sync"
 )
 
@@ -48,4 +49,12 @@ func (m *memory) wipe() {
 		release(m.b)
 		m.b = nil
 	}
+}
+
+// zeroizeStack overwrites what the caller's earlier calls have left on the stack.
+//
+//go:noinline
+func zeroizeStack() {
+	var frame [8 << 10]byte
+	runtime.KeepAlive(&frame) // makes the compiler write the zeros
 }

@@ -7,13 +7,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// pages maps memory of n bytes by memfd_secret(2), or where the kernel has it not, locked and left out of dumps and of children.
+// pages maps a page for n bytes with memfd_secret(2). If the kernel lacks or refuses that call, the
+// page is locked and left out of core dumps. A forked child inherits the content of neither.
 func pages(n int) ([]byte, Protection, error) {
-	if fd, err := unix.MemfdSecret(unix.FD_CLOEXEC); err == nil {
-		b, err := mapSecret(fd, n)
-		if err := errors.Join(err, unix.Close(fd)); err == nil {
-			return b, Hidden, nil
-		}
+	if b, err := mapSecret(n); err == nil {
+		return b, Hidden, nil
 	}
 	b, err := unix.Mmap(-1, 0, os.Getpagesize(), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
 	if err != nil {
@@ -26,7 +24,12 @@ func pages(n int) ([]byte, Protection, error) {
 	return b, Locked, nil
 }
 
-func mapSecret(fd, n int) ([]byte, error) {
+func mapSecret(n int) ([]byte, error) {
+	fd, err := unix.MemfdSecret(unix.O_CLOEXEC) // the kernel refuses FD_CLOEXEC
+	if err != nil {
+		return nil, err
+	}
+	defer unix.Close(fd) // the mapping keeps the page
 	if err := unix.Ftruncate(fd, int64(os.Getpagesize())); err != nil {
 		return nil, err
 	}
@@ -34,7 +37,10 @@ func mapSecret(fd, n int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	clear(b[:n]) // the page is there from now on, or the program learns it here
+	if err := unix.Madvise(b, unix.MADV_DONTFORK); err != nil {
+		return nil, errors.Join(err, unix.Munmap(b))
+	}
+	clear(b[:n]) // allocates the page now
 	return b, nil
 }
 

@@ -3,6 +3,8 @@ package seal_test
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
+	"encoding/base32"
 	"encoding/gob"
 	"encoding/json"
 	"errors"
@@ -499,4 +501,28 @@ func rotateOrg(ctx context.Context, s *store.Store, b *seal.Barrier, org string)
 		}
 	}
 	return nil
+}
+
+// ParseKeyFile reads the key files of all releases, and gives them the IDs that databases have stored.
+func TestParseKeyFile(t *testing.T) {
+	const mark = "sotto-seal-key-1 "
+	encoding := base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
+	for range 100 {
+		key := seal.RandomKey().Expose()
+		text, sum := encoding.EncodeToString(key), sha256.Sum256(append([]byte("sotto kms keeper 1\x00"), key...))
+		for _, valid := range []string{text, text + "\n", text + "\r\n", text[:20] + "\n" + text[20:] + "\n\n"} {
+			k, err := seal.ParseKeyFile([]byte(mark + valid))
+			if err != nil {
+				t.Fatalf("%q: %v", valid, err)
+			}
+			if want := fmt.Sprintf("file %x", sum[:4]); k.ID() != want || k.Close() != nil {
+				t.Fatalf("%q has the ID %q, want %q", valid, k.ID(), want)
+			}
+		}
+		for _, invalid := range []string{text, mark, mark + text[1:], mark + text + "a", mark + text + text, mark + "1" + text[1:], mark + text + " "} {
+			if _, err := seal.ParseKeyFile([]byte(invalid)); err == nil {
+				t.Fatalf("%q is accepted", invalid)
+			}
+		}
+	}
 }
