@@ -108,11 +108,24 @@ func TestConverterSandbox(t *testing.T) {
 	for script, want := range map[string]string{
 		"echo page > out; cat out": "page", "ulimit -H -t": "60", "cat " + other: "Permission denied", "echo > " + other: "Permission denied",
 		"echo > /dev/tcp/" + address: "not permitted", "echo > /dev/udp/" + address: "not permitted",
+		"chmod 644 " + other: "not permitted", `perl -e 'truncate $ARGV[0], 0 or die $!' ` + other: "not permitted",
 	} {
 		command := lab.Command(t, "content", "confine", "--", "/bin/bash", "-c", script)
 		command.Dir, command.Env = work, []string{"PATH=/usr/bin:/bin"}
 		if code, out, errs := lab.RunCommand(t, nil, command); !strings.Contains(out+errs, want) {
 			t.Errorf("%s: got %q, exit code %d; want %q", script, out+errs, code, want)
+		}
+	}
+
+	command := lab.Command(t, "content", "confine", "--", "/bin/bash", "-c", "echo confined; while :; do sleep 1; done")
+	command.Dir, command.Env = work, []string{"PATH=/usr/bin:/bin"}
+	converter := lab.StartProcess(t, nil, command)
+	defer converter.Kill()
+	converter.AwaitOutput(t, "confined")
+	status := string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/status", converter.PID())))(t))
+	for _, want := range []string{"CapPrm:\t0000000000000000", "NoNewPrivs:\t1", "Seccomp:\t2"} {
+		if !strings.Contains(status, want) {
+			t.Errorf("the converter lacks %q:\n%s", want, status)
 		}
 	}
 }

@@ -67,7 +67,7 @@ func runConfined(ctx context.Context, dir string, command []string) error {
 // that and the system's programs, and open no connection. It returns only on failure.
 func Confine(command []string) error {
 	runtime.LockOSThread() // the restrictions apply to the thread, which execve makes the only one
-	if err := errors.Join(checkConfinement(), unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)); err != nil {
+	if err := errors.Join(checkConfinement(), unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), dropCapabilities()); err != nil {
 		return err
 	}
 	for resource, limit := range resourceLimits {
@@ -84,6 +84,12 @@ func Confine(command []string) error {
 		return err
 	}
 	return unix.Exec(command[0], command, os.Environ())
+}
+
+// dropCapabilities gives up all capabilities of the thread. With no_new_privs, not even root regains them.
+func dropCapabilities() error {
+	var none [2]unix.CapUserData
+	return os.NewSyscallError("capset", unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &none[0]))
 }
 
 func restrictFiles() error {
@@ -142,8 +148,21 @@ func allowPath(ruleset uintptr, path string, access uint64) error {
 	return unix.Close(fd)
 }
 
-// restrictSystemCalls installs a seccomp filter that refuses network sockets, all connections, and
-// leaving the process group.
+// listRefusedCalls returns the calls that connect, leave the process group, or change a file by its path
+// past Landlock, which covers no permissions, and truncation only since Linux 6.2.
+func listRefusedCalls() []uint32 {
+	calls := []uint32{
+		unix.SYS_CONNECT, unix.SYS_IO_URING_SETUP, unix.SYS_SETSID, unix.SYS_SETPGID,
+		unix.SYS_TRUNCATE, unix.SYS_FCHMODAT, unix.SYS_FCHMODAT2, unix.SYS_SETXATTR, unix.SYS_LSETXATTR, unix.SYS_SETXATTRAT,
+	}
+	if runtime.GOARCH == "amd64" {
+		const chmod = 90 // arm64 has no such call
+		calls = append(calls, chmod)
+	}
+	return calls
+}
+
+// restrictSystemCalls installs a seccomp filter that refuses network sockets and listRefusedCalls.
 func restrictSystemCalls() error {
 	const numberOffset, architectureOffset, argumentOffset, x32Bit = 0, 4, 16, 0x40000000 // struct seccomp_data
 	load := func(offset uint32) unix.SockFilter {
@@ -158,7 +177,7 @@ func restrictSystemCalls() error {
 		load(architectureOffset), compare(unix.BPF_JEQ, auditArchitectures[runtime.GOARCH], 1, 0), refuse,
 		load(numberOffset), compare(unix.BPF_JGE, x32Bit, 0, 1), refuse,
 	}
-	for _, number := range []uint32{unix.SYS_CONNECT, unix.SYS_IO_URING_SETUP, unix.SYS_SETSID, unix.SYS_SETPGID} {
+	for _, number := range listRefusedCalls() {
 		filter = append(filter, compare(unix.BPF_JEQ, number, 0, 1), refuse)
 	}
 	filter = append(filter, compare(unix.BPF_JEQ, unix.SYS_SOCKET, 1, 0), allow, load(argumentOffset), compare(unix.BPF_JEQ, unix.AF_UNIX, 1, 0), refuse, allow)
