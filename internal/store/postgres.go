@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -108,6 +109,11 @@ func unprotected(cfg *pgx.ConnConfig, address string) string {
 	if strings.Contains(address, "sslmode") || os.Getenv("PGSSLMODE") != "" {
 		return ""
 	}
+	return findPlaintextHost(cfg)
+}
+
+// findPlaintextHost returns a host on another machine that may be connected to without TLS, or "".
+func findPlaintextHost(cfg *pgx.ConnConfig) string {
 	for _, way := range append([]*pgconn.FallbackConfig{{Host: cfg.Host, Port: cfg.Port, TLSConfig: cfg.TLSConfig}}, cfg.Fallbacks...) {
 		network, _ := pgconn.NetworkAddress(way.Host, way.Port)
 		ip, _ := netip.ParseAddr(way.Host)
@@ -116,6 +122,16 @@ func unprotected(cfg *pgx.ConnConfig, address string) string {
 		}
 	}
 	return ""
+}
+
+// MayFallBackToPlaintext reports whether a connection string tries both TLS and plaintext with another
+// machine, as the sslmode values prefer and allow do.
+func MayFallBackToPlaintext(address string) bool {
+	cfg, err := pgx.ParseConfig(address)
+	if err != nil || findPlaintextHost(cfg) == "" {
+		return false
+	}
+	return cfg.TLSConfig != nil || slices.ContainsFunc(cfg.Fallbacks, func(f *pgconn.FallbackConfig) bool { return f.TLSConfig != nil })
 }
 
 // checkDurability refuses a server that may lose acknowledged commits.

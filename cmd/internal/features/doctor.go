@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/feature/operations/servicechecks"
 	"github.com/sotto-edge/sotto/internal/feature/recording"
+	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
@@ -31,6 +32,9 @@ func Examine(cfg config.Config, dir, version string) []doctor.Line {
 func (All) Examine(cfg config.Config, dir string, e operations.Examination) []doctor.Line {
 	e.Services, e.HasBackups = service.Describe(cfg, dir), true
 	e.Connectors = servicechecks.ListConnectors(e.Services)
+	if cfg.Recording.Enabled {
+		e.ProbeDecoder = compose.ProbeDecoder
+	}
 	if cfg.Recording.Enabled && cfg.Recording.Connector {
 		hub := recording.NewHub(recording.HubConfig{Socket: locateConnector(cfg.Recording, dir)})
 		defer hub.Close()

@@ -92,12 +92,18 @@ func (d Descriptor) IsEnabled() bool {
 	return err == nil
 }
 
-// newProbe returns the appliance's probe of the service. The readiness socket of a unit may be the
-// operator's, so the appliance uses the unit's status socket.
-func (d Descriptor) newProbe(dataDir string) *Probe {
+// LocateStatusSocket returns the socket on which the appliance reads the service's readiness. The
+// readiness socket of a unit may be the operator's, so the appliance uses the unit's status socket.
+func (d Descriptor) LocateStatusSocket(dataDir string) string {
 	if datadir.IsSeparated(dataDir) {
-		d.ReadySocket = datadir.StatusSocket(dataDir, d.Name)
+		return datadir.StatusSocket(dataDir, d.Name)
 	}
+	return d.ReadySocket
+}
+
+// newProbe returns the appliance's probe of the service.
+func (d Descriptor) newProbe(dataDir string) *Probe {
+	d.ReadySocket = d.LocateStatusSocket(dataDir)
 	return NewProbe(d.Service)
 }
 

@@ -43,6 +43,9 @@ type Examination struct {
 	Connectors []health.Connector
 	// HasBackups is false in a program that cannot make backups.
 	HasBackups bool
+	// ProbeDecoder reports whether a PATH has ffmpeg, and whether the user nobody can start it. It is nil
+	// if the appliance decodes no media.
+	ProbeDecoder func(ctx context.Context, searchPath string) (isInstalled, runsAsNobody bool)
 	// The state of the eBPF programs.
 	Engine   *doctor.Engine
 	Steering doctor.Steering
@@ -58,6 +61,10 @@ func Examine(cfg config.Config, dir string, e Examination) []doctor.Line {
 	}
 	examined.Backups = mergeBackupFailures(examineBackups(cfg.Backup, services.ListBackupStates(dir)))
 	lines := append(withACMECheck(doctor.Examine(examined), cfg, dir), examineConnectors(e.Connectors)...)
+	lines = append(lines, examineDatabaseTLS(cfg)...)
+	if examined.RunningPID != 0 {
+		lines = append(lines, examineProtections(examined.RunningPID, dir, e)...)
+	}
 	if trial.IsCopy(dir) {
 		lines = append(lines, doctor.Line{Status: doctor.OK, Check: "trial copy", Found: "reaches no other server and makes no backups"})
 	}

@@ -31,7 +31,7 @@ func matchMetrics(lines []doctor.Line, metrics string) (out []doctor.Line) {
 	engine, steering := readLabel("sotto_turn_engine{engine"), readLabel("sotto_sfu_steering{by")
 	inUserSpace := engine == "batch" || engine == "off"
 	relayOnly := engine != "" && !strings.Contains(metrics, "\nsotto_sfu_")
-	relayChecks := []string{"clock", "data folder", "admin port", "addresses", "certificate", "open files", "turn engine", "turn firewall", "disk", "readiness"}
+	relayChecks := []string{"clock", "data folder", "admin port", "addresses", "certificate", "open files", "turn engine", "turn firewall", "disk", "readiness", "capabilities"}
 	for _, l := range lines {
 		unprivileged := strings.Contains(l.Found, "not permitted to use eBPF")
 		switch {

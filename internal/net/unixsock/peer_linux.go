@@ -8,23 +8,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// peer returns the user who listens at the other end: SO_PEERCRED of unix(7), which he cannot choose.
-func peer(c *net.UnixConn) (user int, err error) {
+// peer returns the user and the process at the other end: SO_PEERCRED of unix(7), which it cannot choose.
+func peer(c *net.UnixConn) (user, pid int, err error) {
 	raw, err := c.SyscallConn()
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	var failed error
 	err = raw.Control(func(fd uintptr) {
 		var of *unix.Ucred
 		if of, failed = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED); failed == nil {
-			user = int(of.Uid)
+			user, pid = int(of.Uid), int(of.Pid)
 		}
 	})
 	if err == nil {
 		err = failed
 	}
-	return user, err
+	return user, pid, err
 }
 
 func owner(info fs.FileInfo) int { return int(info.Sys().(*syscall.Stat_t).Uid) }

@@ -7,6 +7,6 @@ import (
 	"net"
 )
 
-func peer(*net.UnixConn) (user int, err error) { return -1, nil }
+func peer(*net.UnixConn) (user, pid int, err error) { return -1, 0, nil }
 
 func owner(fs.FileInfo) int { return -1 }

@@ -17,7 +17,7 @@ func (l restrictedListener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		if local, ok := conn.(*net.UnixConn); ok {
-			if user, err := peer(local); err == nil && user == l.user {
+			if user, _, err := peer(local); err == nil && user == l.user {
 				return conn, nil
 			}
 		}

@@ -30,10 +30,21 @@ func Dial(ctx context.Context, path string) (net.Conn, error) {
 	return c, nil
 }
 
+// FindListener returns the ID of the process that listens on a socket. It is 0 if that process is in
+// another PID namespace, and on other systems than Linux.
+func FindListener(ctx context.Context, path string) (pid int, err error) {
+	c, err := Dial(ctx, path)
+	if err != nil {
+		return 0, err
+	}
+	_, pid, err = peer(c.(*net.UnixConn))
+	return pid, errors.Join(err, c.Close())
+}
+
 // known says whether who listens is whom the folder belongs to. Root is not let pass where the folder is another's: a link could lead to whatever
 // else root serves.
 func known(c *net.UnixConn, path string) error {
-	listens, err := peer(c)
+	listens, _, err := peer(c)
 	if err != nil || listens < 0 {
 		return err
 	}

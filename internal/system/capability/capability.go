@@ -70,6 +70,15 @@ func Limit(active, reserved Set, log *slog.Logger) {
 	}
 }
 
+// CanSwitchUser reports whether the set lets a process start another as a different user.
+func (s Set) CanSwitchUser() bool { return s&(setuid|setgid) == setuid|setgid }
+
+// ExceedsLimit reports whether a process has capabilities that no server keeps after [Limit].
+func ExceedsLimit(effective, permitted Set) bool {
+	const active = LowPorts | Network | Files | LockedMemory | Users | Updates | bpf | sysAdmin
+	return effective&^active != 0 || permitted&^(active|perfmon) != 0
+}
+
 // SelectForListening returns what binding the addresses needs. It ignores those that are not HOST:PORT.
 func SelectForListening(addresses ...string) Set {
 	for _, address := range addresses {

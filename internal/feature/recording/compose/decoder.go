@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 )
 
@@ -38,11 +37,11 @@ func (f *FFmpeg) startDecoder(ctx context.Context, input *os.File, format string
 	defer w.Close()
 	d := &decoder{timestamps: timestamps, lines: bufio.NewScanner(timestamps)}
 	ctx, d.cancel = context.WithCancel(ctx)
-	d.cmd = f.command(ctx, slices.Concat([]string{
+	d.cmd = f.newDecoderCommand(ctx, slices.Concat([]string{
 		"-protocol_whitelist", "pipe", "-threads", "1", "-filter_threads", "1", "-probesize", "32", "-analyzeduration", "1", "-fpsprobesize", "0",
 		"-max_pixels", strconv.Itoa(maxFramePixels), "-max_error_rate", "1", "-f", format, "-i", "pipe:0", "-threads", "1",
 	}, output)...)
-	d.cmd.Stdin, d.cmd.ExtraFiles, d.cmd.SysProcAttr = input, []*os.File{w}, &syscall.SysProcAttr{Credential: f.user}
+	d.cmd.Stdin, d.cmd.ExtraFiles = input, []*os.File{w}
 	if d.data, err = d.cmd.StdoutPipe(); err == nil {
 		err = d.cmd.Start()
 	}

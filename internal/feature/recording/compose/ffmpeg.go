@@ -17,6 +17,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -26,6 +28,9 @@ import (
 var ErrNoFFmpeg = errors.New("ffmpeg 5.1 or later with an H.264 encoder is not installed")
 
 const nobody = 65534
+
+// passwordVariable matches the variables of PostgreSQL and the URLs of proxies.
+var passwordVariable = regexp.MustCompile(`^(PG|(?i:https?_proxy)=)`)
 
 // FFmpeg is an installed ffmpeg.
 type FFmpeg struct {
@@ -45,15 +50,10 @@ func FindFFmpeg(ctx context.Context) (*FFmpeg, error) {
 	if os.Geteuid() == 0 {
 		f.user = &syscall.Credential{Uid: nobody, Gid: nobody}
 	}
-	listEncoders := func() ([]byte, error) {
-		cmd := f.command(ctx, "-fps_mode", "passthrough", "-encoders") // older versions lack the option
-		cmd.SysProcAttr, cmd.Stderr = &syscall.SysProcAttr{Credential: f.user}, nil
-		return cmd.Output()
-	}
-	encoders, err := listEncoders()
+	encoders, err := f.listEncoders(ctx)
 	if err != nil && f.user != nil {
 		f.user = nil
-		encoders, err = listEncoders()
+		encoders, err = f.listEncoders(ctx)
 	}
 	switch {
 	case err != nil:
@@ -66,6 +66,32 @@ func FindFFmpeg(ctx context.Context) (*FFmpeg, error) {
 		return nil, fmt.Errorf("%w (%s has neither libx264 nor libopenh264)", ErrNoFFmpeg, path)
 	}
 	return f, nil
+}
+
+// ProbeDecoder reports whether the PATH of another process has ffmpeg, and whether the user nobody can
+// start it. Only root can call it.
+func ProbeDecoder(ctx context.Context, searchPath string) (isInstalled, runsAsNobody bool) {
+	for _, dir := range filepath.SplitList(searchPath) {
+		if path, err := exec.LookPath(filepath.Join(dir, "ffmpeg")); err == nil && filepath.IsAbs(dir) {
+			f := &FFmpeg{path: path, user: &syscall.Credential{Uid: nobody, Gid: nobody}}
+			_, err := f.listEncoders(ctx)
+			return true, err == nil
+		}
+	}
+	return false, false
+}
+
+func (f *FFmpeg) listEncoders(ctx context.Context) ([]byte, error) {
+	cmd := f.newDecoderCommand(ctx, "-fps_mode", "passthrough", "-encoders") // older versions lack the option
+	cmd.Stderr = nil
+	return cmd.Output()
+}
+
+// newDecoderCommand returns a command that runs as the user of decoders, and inherits no password.
+func (f *FFmpeg) newDecoderCommand(ctx context.Context, args ...string) *exec.Cmd {
+	cmd := f.command(ctx, args...)
+	cmd.Env, cmd.SysProcAttr = slices.DeleteFunc(cmd.Env, passwordVariable.MatchString), &syscall.SysProcAttr{Credential: f.user}
+	return cmd
 }
 
 func (f *FFmpeg) command(ctx context.Context, args ...string) *exec.Cmd {
