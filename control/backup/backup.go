@@ -9,7 +9,8 @@
 //   - a backup that is truncated, modified or encrypted to another key is refused before anything
 //     is changed;
 //   - Verify loads the backup into a temporary database and compares every row;
-//   - Restore overwrites nothing unless forced.
+//   - Restore overwrites nothing unless forced;
+//   - the keys of services stay in memory until Restore writes them to their final place.
 //
 // Package regular schedules backups.
 package backup
@@ -288,8 +289,17 @@ type Opened struct {
 	Manifest Manifest
 	*aside
 	lacks []Entry // rows that only the full backup has
+	// secrets has the files that a storage key would cover, by entry name. They are never unpacked,
+	// because the disk keeps the content of a deleted file.
+	secrets map[string]secret
 
 	signed, signature []byte // nil: the backup is unsigned
+}
+
+// secret is a file that is kept in memory.
+type secret struct {
+	content []byte
+	mode    fs.FileMode
 }
 
 // Open reads a whole backup into a new folder inside dir, [os.TempDir] if that is empty, and checks every entry against the manifest. Close
@@ -301,7 +311,7 @@ func Open(r io.Reader, dir string, identities ...age.Identity) (_ *Opened, err e
 	} else if err != nil {
 		return nil, fmt.Errorf("backup: decrypt: the file is empty, damaged, unreadable or not a backup (%w)", err)
 	}
-	o := &Opened{}
+	o := &Opened{secrets: map[string]secret{}}
 	if o.aside, err = newAside(dir); err != nil {
 		return nil, fmt.Errorf("backup: %w", err)
 	}
@@ -372,7 +382,7 @@ func inside(name string) bool {
 }
 
 func (o *Opened) unpack(t *tar.Reader) (found []Entry, err error) {
-	for {
+	for secretBytes := 0; ; {
 		h, err := t.Next()
 		if err != nil {
 			return nil, fmt.Errorf("backup: damaged or truncated: no manifest: %w", err)
@@ -393,23 +403,30 @@ func (o *Opened) unpack(t *tar.Reader) (found []Entry, err error) {
 		if !inside(h.Name) {
 			return nil, fmt.Errorf("backup: entry %q has a path outside the archive", h.Name)
 		}
-		file := filepath.Join(o.dir, filepath.FromSlash(h.Name))
+		found = append(found, Entry{Name: h.Name, Size: int64(len(content)), SHA256: hash(content)})
+		file, mode := filepath.Join(o.dir, filepath.FromSlash(h.Name)), fs.FileMode(h.Mode).Perm()
+		if strings.HasPrefix(h.Name, "files/") && secretfile.IsSecret(file, content) {
+			if secretBytes += cap(content); secretBytes > entryLimit {
+				return nil, fmt.Errorf("backup: the key files exceed %d MiB", entryLimit>>20)
+			}
+			o.secrets[h.Name] = secret{content, mode}
+			// An empty file takes its place, so that a repeated name or a missing storage key is noticed now.
+			if _, err := secretfile.Encode(file, content); err != nil {
+				return nil, fmt.Errorf("backup: %w", err)
+			}
+			content = nil
+		}
 		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 			return nil, fmt.Errorf("backup: %w", err)
 		}
-		if err := writeFile(file, content, fs.FileMode(h.Mode).Perm()); err != nil {
+		if err := writeFile(file, content, mode); err != nil {
 			return nil, fmt.Errorf("backup: %w", err)
 		}
-		found = append(found, Entry{Name: h.Name, Size: int64(len(content)), SHA256: hash(content)})
 	}
 }
 
 // writeFile writes and syncs a file that is not there yet.
 func writeFile(name string, content []byte, mode fs.FileMode) error {
-	content, err := secretfile.Encode(name, content)
-	if err != nil {
-		return err
-	}
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
@@ -419,7 +436,13 @@ func writeFile(name string, content []byte, mode fs.FileMode) error {
 }
 
 // Close removes what was unpacked.
-func (o *Opened) Close() error { return o.close() }
+func (o *Opened) Close() error {
+	for _, s := range o.secrets {
+		clear(s.content)
+	}
+	o.secrets = nil
+	return o.close()
+}
 
 // Files are the names of the files, from the data folder.
 func (o *Opened) Files() (out []string) {

@@ -19,6 +19,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -233,7 +234,12 @@ func (o *Opened) Restore(ctx context.Context, dir string, cfg store.Config, forc
 		if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 			return fmt.Errorf("backup: %w", err)
 		}
-		if err := move(filepath.Join(o.dir, "files", filepath.FromSlash(name)), to); err != nil {
+		if s, ok := o.secrets["files/"+name]; ok {
+			err = secretfile.Put(to, s.content, s.mode)
+		} else {
+			err = move(filepath.Join(o.dir, "files", filepath.FromSlash(name)), to)
+		}
+		if err != nil {
 			return fmt.Errorf("backup: %w", err)
 		}
 	}
