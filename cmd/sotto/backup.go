@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/control/trial"
@@ -18,7 +19,7 @@ import (
 // secretFlags converts to backups.Secret.
 type secretFlags struct {
 	PassphraseFile string `xor:"secret" required:"" type:"existingfile" placeholder:"FILE" help:"File whose first line is the passphrase (at least 12 characters)."`
-	KeyFile        string `xor:"secret" required:"" type:"existingfile" placeholder:"FILE" help:"File with age keys, or the recovery kit. Public keys (age1…) are enough to back up; restoring requires the private keys."`
+	KeyFile        string `xor:"secret" required:"" type:"existingfile" placeholder:"FILE" help:"File with age keys, the recovery kit, or - for standard input. Public keys (age1…) are enough to back up; restoring requires the private keys."`
 }
 
 // backupFlags are common to the three backup commands.
@@ -94,7 +95,7 @@ func loadNode(l location, env environment) (backups.Node, error) {
 
 type recoveryKitCommand struct {
 	location
-	KeyFile     string `required:"" type:"existingfile" placeholder:"FILE" help:"The previous recovery kit, or the file with a private key of backup.keys."`
+	KeyFile     string `required:"" type:"existingfile" placeholder:"FILE" help:"The previous recovery kit, a file with a private key of backup.keys, or - for standard input."`
 	OfficerFile string `type:"existingfile" placeholder:"FILE" help:"File with the single administrator's officer credential (default: that of the previous kit)."`
 }
 
@@ -111,7 +112,8 @@ func (c recoveryKitCommand) Run(env environment) error {
 	if err != nil {
 		return err
 	}
-	if err := kitrecord.Write(node.Core.Dir, kit); err != nil {
+	exposure.Warn(env.Err, "the recovery kit", exposure.Stdout)
+	if err := kitrecord.Write(node.Core.Dir, kit, exposure.IsOnDisk(c.KeyFile, exposure.Stdout)); err != nil {
 		fmt.Fprintln(env.Err, "warning:", err)
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/cmd/internal/kmsserver"
+	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -17,8 +18,16 @@ type kmsLocationFlags struct {
 // newSealFlags converts to kmsserver.NewSeal.
 type newSealFlags struct {
 	NewShares  string `xor:"new" required:"" help:"Seal with shares. 3/5 prints five shares, any three of which unseal." placeholder:"THRESHOLD/TOTAL"`
-	NewSealKey string `xor:"new" required:"" help:"Seal with a new key file, which must be outside the data directory." placeholder:"FILE"`
+	NewSealKey string `xor:"new" required:"" help:"Seal with a new key file, which must be outside the data directory. If the keys are protected, <data>-seal/key becomes a systemd credential instead." placeholder:"FILE"`
 	NewModule  string `xor:"new" required:"" help:"Seal with a hardware module: the command line of sotto-hsm, split at spaces." placeholder:"COMMAND"`
+}
+
+// warnOfExposure warns if the new seal is on the disk of a protected machine.
+func (f newSealFlags) warnOfExposure(env environment) {
+	if f.NewShares != "" {
+		exposure.Warn(env.Err, "each share", exposure.Stdout)
+	}
+	exposure.Warn(env.Err, "the seal key", f.NewSealKey)
 }
 
 // kmsInit is optional with a key file, which `kms serve` creates on first start.
@@ -31,6 +40,7 @@ type kmsInit struct {
 func (c kmsInit) Run(env environment) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
+	defer c.warnOfExposure(env)
 	return kmsserver.Init(ctx, kmsserver.Location(c.kmsLocationFlags), kmsserver.NewSeal(c.newSealFlags), env.Out)
 }
 
@@ -45,5 +55,6 @@ type kmsReshare struct {
 func (c kmsReshare) Run(env environment) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
+	defer c.warnOfExposure(env)
 	return kmsserver.Reshare(ctx, kmsserver.Location(c.kmsLocationFlags), c.config(env, c.SealKey), kmsserver.NewSeal(c.newSealFlags), env.Out)
 }

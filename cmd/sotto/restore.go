@@ -29,7 +29,7 @@ type restoreFlags struct {
 
 // restoreSealFlag is common to the commands that restore a KMS.
 type restoreSealFlag struct {
-	SealKey string `type:"existingfile" placeholder:"FILE" help:"Copy of the seal key of the KMS, or the recovery kit. It is checked against the backup, and installed."`
+	SealKey string `type:"existingfile" placeholder:"FILE" help:"Copy of the seal key of the KMS, the recovery kit, or - for standard input. It is checked against the backup, and installed."`
 }
 
 func (f restoreFlags) config(sealKey string) backups.RestoreConfig {
@@ -69,13 +69,14 @@ type restoreCommand struct {
 
 // Run restores or verifies the appliance and its services, or the core alone from one file.
 func (c restoreCommand) Run(env environment) error {
-	ctx, stop := run.UntilSignal(context.Background())
-	defer stop()
 	r := backups.RecoverConfig{RestoreConfig: c.config(c.SealKey), NoStart: c.NoStart, Default: service.DescribeNode(config.Default(), "", os.TempDir(), version)}
 	r.FilesOnly, r.Node, r.AllowUnauthenticated = c.FilesOnly, c.Node, c.AllowUnauthenticated
-	switch err := r.ReadKit(c.Kit, env.In); {
-	case err != nil:
+	if err := r.ReadKit(c.Kit); err != nil { // before the signal handler is installed, so that Ctrl-C ends a wait for input
 		return err
+	}
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	switch {
 	case c.Trial:
 		return restoreTrial(ctx, r, c.location, env)
 	case c.ExtractConfig != "":

@@ -14,6 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
 	"github.com/sotto-edge/sotto/internal/feature/setup"
@@ -109,6 +110,7 @@ func (setupInvite) Run(env environment, node provision.Node) error {
 		return err
 	}
 	invitation.Token = issued.Token
+	exposure.Warn(env.Err, "the invitation", exposure.Stdout)
 	return json.NewEncoder(env.Out).Encode(invitation)
 }
 
@@ -143,10 +145,16 @@ func (c setupJoin) Run(env environment, node provision.Node) error {
 			return describeSetupNode(l.Config, node.ConfigFile, l.DataDir), err
 		}, node.Out)
 	}
-	return node.Join(ctx, invitation, provision.JoinConfig{Overrides: c.Set, Force: c.Force, ProtectKeys: protectKeys, JoinService: func(l provision.Layout, name, bundle string) error {
-		if instance, ok := listInstances(l)[name]; ok && !instance.HasJoined(ctx) {
-			return instance.Join(ctx, bundle, c.Force, node.Out)
-		}
-		return nil
-	}})
+	return node.Join(ctx, invitation, provision.JoinConfig{
+		Overrides: c.Set, Force: c.Force, ProtectKeys: protectKeys,
+		CreateStorageKeys: func(l provision.Layout) error {
+			return setup.PrepareJoiningNode(ctx, describeSetupNode(l.Config, node.ConfigFile, l.DataDir), node.Out)
+		},
+		JoinService: func(l provision.Layout, name, bundle string) error {
+			if instance, ok := listInstances(l)[name]; ok && !instance.HasJoined(ctx) {
+				return instance.Join(ctx, bundle, c.Force, node.Out)
+			}
+			return nil
+		},
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/identity/password"
+	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/setup"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -24,8 +25,8 @@ func (c setupNew) Run(env environment, parent *setupCommand) error {
 }
 
 type setupSealKey struct {
-	Action string `arg:"" enum:"protect,unprotect,print" help:"protect encrypts the seal key and the services' keys, and restarts the services that need it. unprotect puts the keys back into plain files, and print shows the seal key."`
-	Kit    string `type:"existingfile" placeholder:"FILE" help:"Recovery kit whose seal key replaces a damaged or missing one."`
+	Action string `arg:"" enum:"protect,unprotect,print" help:"protect encrypts the seal key and the services' keys, and restarts the services that need it. After a change of the seal, it also replaces the storage keys. unprotect puts the keys back into plain files, and print shows the seal key."`
+	Kit    string `type:"existingfile" placeholder:"FILE" help:"Recovery kit or copy of the seal key, or - for standard input. It replaces a damaged or missing key."`
 }
 
 // Run moves or prints the seal key.
@@ -34,11 +35,15 @@ func (c setupSealKey) Run(env environment, parent *setupCommand) error {
 	if err != nil {
 		return err
 	}
-	return setup.ManageSealKey(context.Background(), c.Action, c.Kit, describeSetupNode(cfg, parent.Config, dir), env.Out)
+	err = setup.ManageSealKey(context.Background(), c.Action, c.Kit, describeSetupNode(cfg, parent.Config, dir), env.Out)
+	if err == nil && c.Action == "print" {
+		exposure.Warn(env.Err, "the seal key", exposure.Stdout)
+	}
+	return err
 }
 
 func describeSetupNode(cfg config.Config, configFile, dir string) setup.Node {
-	return setup.Node{ConfigFile: configFile, DataDir: dir, Services: service.Describe(cfg, dir), UsesShares: cfg.KMS.Sealed}
+	return setup.Node{ConfigFile: configFile, DataDir: dir, Services: service.Describe(cfg, dir), UsesShares: cfg.KMS.Sealed, BackupKeys: cfg.Backup.Keys}
 }
 
 type setupKernelForwarding struct {

@@ -3,21 +3,27 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
+	"path/filepath"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/cmd/internal/sipserver"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/exposure"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/sip/attach"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 )
 
 type sipCommand struct {
 	Serve   sipServe   `cmd:"" default:"withargs" help:"Run a gateway that connects to sip.server_url."`
 	Backup  sipBackup  `cmd:"" help:"Write the gateway's settings, CDRs and key to an encrypted file. The gateway may be running."`
 	Restore sipRestore `cmd:"" help:"Restore a backup of the gateway, or verify it (--verify)."`
+	Key     sipKey     `cmd:"" help:"Print the key of the gateway's database, for sip.secret_key of a gateway on another machine."`
 	Child   sipChild   `cmd:"" hidden:"" help:"Run the gateway of a server on this machine. The server starts this."`
 }
 
@@ -90,4 +96,26 @@ func (c sipRestore) Run(env environment) error {
 	}
 	gateway := service.SIPData(cmp.Or(c.Data, datadir.SIP(data)), cfg.SIP.Database)
 	return c.restore(env, backups.TargetOf(gateway).AssignNode(data))
+}
+
+type sipKey struct{ sipLocation }
+
+// Run prints the key, which it decrypts if the machine's keys are protected.
+func (c sipKey) Run(env environment) error {
+	cfg, dir, err := c.Load(env)
+	if err != nil {
+		return err
+	}
+	key := []byte(cfg.SIP.SecretKey + "\n")
+	if cfg.SIP.SecretKey == "" {
+		if err := supervisor.AsOwner(dir, func() (err error) {
+			key, err = secretfile.Read(filepath.Join(dir, datadir.SIPSecretKey))
+			return err
+		}); err != nil {
+			return fmt.Errorf("sip: read the key, which the gateway creates at its first start: %w", err)
+		}
+	}
+	exposure.Warn(env.Err, "the key", exposure.Stdout)
+	_, err = env.Out.Write(key)
+	return err
 }

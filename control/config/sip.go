@@ -26,7 +26,7 @@ type SIP struct {
 	PromptDir     string   `toml:"prompt_dir" doc:"Directory of WAV files that replace the built-in prompts, as LANGUAGE/NAME.wav. The gateway's user must be able to read it."`
 	MaxCalls      int      `toml:"max_calls" console:"true" doc:"Maximum number of concurrent calls on this gateway."`
 	MediaTimeout  int      `toml:"media_timeout_seconds" doc:"A call that is not on hold ends after this long without RTP."`
-	Database      string   `toml:"database" secret:"true" doc:"PostgreSQL URL, in the form of store.database, of a database that several gateways share. It needs its own role and database, and secret_key. Empty selects the SQLite file sip/sip.db in server.data_dir."`
+	Database      string   `toml:"database" secret:"true" doc:"PostgreSQL URL, in the form of store.database, of a database that several gateways share. It needs its own role and database, and the same secret_key or sip/secret-key on every gateway. Empty selects the SQLite file sip/sip.db in server.data_dir."`
 	SecretKey     string   `toml:"secret_key" secret:"true" doc:"Random text of at least 32 characters, from which the key that encrypts passwords in the database is derived. Empty selects the file sip/secret-key in server.data_dir, which is generated at first start."`
 	KeepDays      int      `toml:"cdr_keep_days" console:"true" doc:"Retention period of call detail records. 0 keeps them forever."`
 	MetricsListen string   `toml:"metrics_listen" doc:"Listen address for the gateway's /livez, /readyz and /metrics, over plain HTTP. Empty disables it. The server's /metrics includes those of its child gateway."`
@@ -88,9 +88,6 @@ func (s SIP) validate(wrong func(key, format string, args ...any)) {
 	}
 	if s.SecretKey != "" && len(s.SecretKey) < 32 {
 		wrong("sip.secret_key", "want at least 32 characters")
-	}
-	if s.Database != "" && s.SecretKey == "" {
-		wrong("sip.database", "needs secret_key, with the same value on every gateway that shares the database")
 	}
 	if u, err := url.Parse(s.ServerURL); s.ServerURL != "" && (err != nil || u.Host == "" || s.ServerURL != "https://"+u.Host) {
 		wrong("sip.server_url", "%q: want https://host or https://host:port, without a path", s.ServerURL)

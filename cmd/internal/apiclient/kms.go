@@ -9,10 +9,8 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os"
 	"regexp"
 	"strings"
-	"sync"
 
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
@@ -68,14 +66,13 @@ func (k KMS) Call(path string, in, out any) error {
 	return json.Unmarshal(response, out)
 }
 
-// readStdin keeps its result, because a command may make several calls.
-var readStdin = sync.OnceValues(func() ([]byte, error) { return io.ReadAll(io.LimitReader(os.Stdin, 64<<10)) })
-
 func (k KMS) readOfficerFile() ([]byte, error) {
-	if k.OfficerFile == "-" {
-		return readStdin()
+	file, err := recoverykit.Open(k.OfficerFile)
+	if err != nil {
+		return nil, err
 	}
-	return os.ReadFile(k.OfficerFile)
+	defer file.Close()
+	return io.ReadAll(file)
 }
 
 func (k KMS) readCredential() (string, error) {

@@ -2,13 +2,19 @@ package features
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
+	"github.com/sotto-edge/sotto/internal/kms/sealkey"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 // newServices returns the set of the appliance's services, which Start starts.
@@ -17,9 +23,33 @@ func newServices(a *installation) *supervisor.Set {
 		Descriptors: service.Describe(a.Settings, a.DataDir), DataDir: a.DataDir, Terminal: a.Options.Stdout, Log: a.Log, Metrics: a.Metrics,
 		Configure: func(d *supervisor.Descriptor) error {
 			d.Env = append(d.Env, service.RoleVariable+"="+string(a.role))
+			if trial.IsCopy(a.DataDir) {
+				credentials, err := listCredentialVariables(context.Background(), d.Dirs[0])
+				if err != nil {
+					return err
+				}
+				d.Env = append(d.Env, credentials...)
+			}
 			return backups.ScheduleOf(a.Settings.Backup).ConfigureService(d, a.DataDir, a.Log)
 		},
 	})
+}
+
+// listCredentialVariables returns the environment in which root passes a child process its
+// credentials. dir is the service's directory.
+func listCredentialVariables(ctx context.Context, dir string) (variables []string, _ error) {
+	for _, credential := range []systemd.Credential{secretfile.LocateCredential(dir), sealkey.LocateCredential(datadir.KMSSealKey(dir))} {
+		if !credential.IsInstalled() {
+			continue
+		}
+		secret, err := credential.Decrypt(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("decrypt %s, which only root on this machine can: %w", credential.File, err)
+		}
+		variables = append(variables, credential.FormatVariable(secret))
+		clear(secret)
+	}
+	return variables, nil
 }
 
 // Start implements appliance.Features.

@@ -6,12 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/user"
+	"path/filepath"
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
@@ -31,8 +35,25 @@ type NewSeal struct {
 	NewModule  string // command line of sotto-hsm
 }
 
+// locateCredential returns the key file that a systemd credential must stand in for, or "".
+func (n NewSeal) locateCredential() string {
+	file, err := filepath.Abs(n.NewSealKey)
+	if _, absent := os.Lstat(file); err != nil || absent == nil || !sealkey.NeedsCredential(file) {
+		return ""
+	}
+	return file
+}
+
 func (n NewSeal) create(dataDir string) (seal.Keeper, []seal.Share, error) {
-	switch {
+	switch file := n.locateCredential(); {
+	case file != "":
+		key := sealkey.Generate()
+		defer clear(key)
+		if err := sealkey.Store(file, key); err != nil {
+			return nil, nil, fmt.Errorf("kms: store the new seal key in a systemd credential, which needs root: %w", err)
+		}
+		k, err := seal.ParseKeyFile(key)
+		return k, nil, err
 	case n.NewSealKey != "":
 		k, err := seal.NewFile(n.NewSealKey, dataDir)
 		return k, nil, err
@@ -79,6 +100,9 @@ func Init(ctx context.Context, c Location, with NewSeal, out io.Writer) (err err
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
+	if file := with.locateCredential(); file != "" && sealkey.HasCredential(file) {
+		return fmt.Errorf("kms: %s already holds a seal key", sealkey.LocateCredential(file).File)
+	}
 	wrapper, shares, err := with.create(c.Data)
 	if err != nil {
 		return err
@@ -123,6 +147,15 @@ func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out
 		return err
 	}
 	defer func() { err = errors.Join(err, ring.Close()) }()
+	protected, restoreCredential := to.locateCredential(), func() error { return nil }
+	if protected != "" && sealkey.HasCredential(protected) {
+		if previous, err := sealkey.Read(protected); err == nil { // otherwise --seal-key has named the key
+			defer clear(previous)
+			restoreCredential = func() error { return sealkey.Store(protected, previous) }
+		}
+		fmt.Fprintf(out, "The previous credential is kept as %s.replaced-TIME. If this command is interrupted and the KMS does not start, move it back.\n",
+			sealkey.LocateCredential(protected).File)
+	}
 	next, shares, err := to.create(c.Data)
 	if err != nil {
 		return err
@@ -133,8 +166,11 @@ func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out
 	case errors.Is(err, store.ErrUnknown):
 		return errors.Join(fmt.Errorf("kms: the outcome is unknown: either %s or %s unseals the root key; keep both and try each: %w", current.ID(), next.ID(), err), next.Close())
 	case err != nil:
-		return errors.Join(fmt.Errorf("kms: the root key is unchanged, and %s does not unseal it: %w", next.ID(), err), next.Close())
+		return errors.Join(fmt.Errorf("kms: the root key is unchanged, and %s does not unseal it: %w", next.ID(), err), next.Close(), restoreCredential())
 	}
 	fmt.Fprintf(out, "The root key is now wrapped by %s; %s no longer unseals it.\n", next.ID(), current.ID())
+	if secretfile.LocateCredential(c.Data).IsInstalled() {
+		fmt.Fprintln(out, "Run `sotto setup seal-key protect` now, which replaces the services' storage keys.")
+	}
 	return nil
 }

@@ -41,6 +41,10 @@ func (c UnsealConfig) OpenBarrier(ctx context.Context, database *store.Store, da
 	}
 	wrapper, err := c.openWrapper(dataDir)
 	fresh := !c.withoutFile() && errors.Is(err, fs.ErrNotExist)
+	if fresh && sealkey.NeedsCredential(c.KeyFile) {
+		return nil, fmt.Errorf("kms: the seal key %s is missing, and only root can create its credential: "+
+			"run `sotto setup seal-key protect`, with `--kit -` and the recovery kit unless this KMS is new", c.KeyFile)
+	}
 	if fresh {
 		if err = atomicfile.Folder(filepath.Dir(c.KeyFile)); err == nil {
 			wrapper, err = seal.NewFile(c.KeyFile, dataDir)

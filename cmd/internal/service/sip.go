@@ -22,12 +22,16 @@ func SIPData(dir, database string) *supervisor.Data {
 func describeSIP(cfg config.Config, data string) supervisor.Descriptor {
 	dir := datadir.SIP(data)
 	ops := filepath.Join(dir, datadir.SIPOpsSocket)
+	joinFiles := []string{datadir.SIPServiceKey}
+	if cfg.SIP.Database != "" && cfg.SIP.SecretKey == "" {
+		joinFiles = append(joinFiles, datadir.SIPSecretKey)
+	}
 	return supervisor.Descriptor{
 		Service: supervisor.Service{
 			Name: "sip", FallbackUID: 60904, Args: []string{"sip", "child", "--data=" + dir},
 			Dirs: []string{dir}, ReadySocket: ops, SharedSockets: []string{ops, filepath.Join(dir, datadir.SIPAttachSocket)},
 		},
-		JoinFiles:     []string{datadir.SIPServiceKey},
+		JoinFiles:     joinFiles,
 		Configured:    cfg.SIP.Enabled,
 		Data:          SIPData(dir, cfg.SIP.Database),
 		MetricsPrefix: "sotto_sip_", ReportsApproval: true,

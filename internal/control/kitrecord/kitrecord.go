@@ -1,5 +1,6 @@
 // Package kitrecord remembers, without its secrets, which backups the last recovery kit of a node can
 // restore. Call [Write] when a kit is printed or used, and [Check] to learn whether it is outdated.
+// [ListExposed] names the kits that have been on the node's disk.
 package kitrecord
 
 import (
@@ -25,6 +26,26 @@ type record struct {
 	Destination string `json:"destination"`
 	Credentials string `json:"credentials_sha256"`
 	Recipient   string `json:"recipient"`
+	// Exposed has the recipients of the kits that have been on the disk. It is nil in a record of
+	// version 1.1.0 or earlier, whose setup wrote each kit's secrets to a file.
+	Exposed []string `json:"exposed"`
+}
+
+// maxExposed bounds the record. The oldest entries are dropped.
+const maxExposed = 16
+
+func read(dataDir string) (r record, ok bool) {
+	text, err := atomicfile.Read(filepath.Join(dataDir, fileName), 64<<10)
+	return r, err == nil && json.Unmarshal(text, &r) == nil
+}
+
+// ListExposed returns the public backup keys of the kits that have been on the node's disk unencrypted.
+func ListExposed(dataDir string) []string {
+	r, ok := read(dataDir)
+	if ok && r.Exposed == nil {
+		return []string{r.Recipient}
+	}
+	return r.Exposed
 }
 
 func hashCredentials(text string) string {
@@ -42,13 +63,17 @@ func SelectDestination(to []string) string {
 	return to[max(0, slices.IndexFunc(to, isBucket))]
 }
 
-// Write records a kit as the owner of the data directory. It is for commands; see supervisor.AsOwner.
-func Write(dataDir string, kit recoverykit.Kit) error {
+// Write records a kit as the owner of the data directory, and whether it has been on the disk. It is
+// for commands; see supervisor.AsOwner.
+func Write(dataDir string, kit recoverykit.Kit, exposed bool) error {
 	r := record{Destination: kit.Destination, Credentials: hashCredentials(kit.Credentials)}
 	if key, err := age.ParseX25519Identity(kit.BackupKey); err == nil {
 		r.Recipient = key.Recipient().String()
 	} else if key, err := age.ParseHybridIdentity(kit.BackupKey); err == nil {
 		r.Recipient = key.Recipient().String()
+	}
+	if r.Exposed = append([]string{}, ListExposed(dataDir)...); exposed && !slices.Contains(r.Exposed, r.Recipient) {
+		r.Exposed = append(r.Exposed[max(0, len(r.Exposed)+1-maxExposed):], r.Recipient)
 	}
 	text, _ := json.Marshal(r) // cannot fail
 	if err := supervisor.AsOwner(dataDir, func() error { return atomicfile.Put(filepath.Join(dataDir, fileName), text, 0o600) }); err != nil {
@@ -59,9 +84,8 @@ func Write(dataDir string, kit recoverykit.Kit) error {
 
 // Check returns the reason why the recorded kit does not suffice for the scheduled backups, if any.
 func Check(dataDir string, cfg config.Backup) error {
-	var r record
-	text, err := atomicfile.Read(filepath.Join(dataDir, fileName), 64<<10)
-	if err != nil || json.Unmarshal(text, &r) != nil || len(cfg.To) == 0 {
+	r, ok := read(dataDir)
+	if !ok || len(cfg.To) == 0 {
 		return nil
 	}
 	credentials := cfg.BucketCredentials

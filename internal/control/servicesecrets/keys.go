@@ -38,13 +38,17 @@ func (m Machine) recoverKey(dir string) (key secretfile.Key, ok bool) {
 }
 
 // installKey gives a directory a usable credential and a current recovery copy. It reports whether
-// the credential was missing or unusable.
+// the credential was missing or unusable. It replaces a key that an image of the disk may reveal
+// through a weaker credential or a former seal key.
 func (m Machine) installKey(ctx context.Context, dir string) (written bool, err error) {
 	credential := secretfile.LocateCredential(dir)
 	key, unreadable := secretfile.ReadKey(dir)
 	switch recovered, ok := m.recoverKey(dir); {
 	case unreadable == nil:
-		err = credential.Strengthen(ctx)
+		var weak bool
+		if weak, err = credential.IsWeak(ctx); weak || m.isKeyRetired(dir, key) {
+			key, err = replaceKey(ctx, dir, key)
+		}
 	case ok:
 		return true, credential.Store(ctx, recovered[:])
 	default:

@@ -5,6 +5,8 @@
 //   - Each service has its own storage key, also one that is turned off, because the console can turn
 //     it on while nothing has access to the TPM.
 //   - A copy of each key is encrypted under the seal key, so the recovery kit repairs a credential.
+//     A new seal key or a new TPM gets new storage keys.
+//   - Only Unprotect writes a secret unencrypted.
 //   - An interrupted call loses no secret, and can be repeated.
 package servicesecrets
 
@@ -41,6 +43,22 @@ func (m Machine) HasCredentials() bool {
 	return slices.ContainsFunc(m.listDirs(), func(dir string) bool { return secretfile.LocateCredential(dir).IsInstalled() })
 }
 
+func formatUnit(dir string) string { return "sotto@" + filepath.Base(dir) + ".service" }
+
+// CreateKeys gives each service without a credential a storage key, so that the secrets that follow
+// are written encrypted. It touches no unit.
+func (m Machine) CreateKeys(ctx context.Context) error {
+	for _, dir := range m.listDirs() {
+		if secretfile.LocateCredential(dir).IsInstalled() {
+			continue
+		}
+		if _, err := m.installKey(ctx, dir); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Protect creates or repairs the storage keys, and encrypts the secrets. It restarts the running
 // services that may lack their key, because systemd passes a credential only at the start.
 func (m Machine) Protect(ctx context.Context) (err error) {
@@ -53,7 +71,7 @@ func (m Machine) Protect(ctx context.Context) (err error) {
 			break // the earlier services still need their restart
 		}
 		if files, unreadable := readSecrets(dir); written || unreadable != nil || slices.ContainsFunc(files, file.isPlain) {
-			dirs, units = append(dirs, dir), append(units, "sotto@"+filepath.Base(dir)+".service")
+			dirs, units = append(dirs, dir), append(units, formatUnit(dir))
 		}
 	}
 	if unprepared := systemd.Prepare(ctx); unprepared != nil || len(units) == 0 {
@@ -71,13 +89,18 @@ func (m Machine) Protect(ctx context.Context) (err error) {
 // Unprotect decrypts the secrets and removes the storage keys. The services may be running.
 func (m Machine) Unprotect(ctx context.Context) (err error) {
 	for _, dir := range m.listDirs() {
-		err = errors.Join(err, m.unprotectDir(dir))
+		err = errors.Join(err, m.unprotectDir(ctx, dir))
 	}
 	return errors.Join(err, systemd.Prepare(ctx))
 }
 
-func (m Machine) unprotectDir(dir string) error {
+func (m Machine) unprotectDir(ctx context.Context, dir string) error {
 	key, err := secretfile.ReadKey(dir)
+	if err == nil && locateNextCredential(dir).IsInstalled() {
+		if key, err = replaceKey(ctx, dir, key); err != nil {
+			return err
+		}
+	}
 	if recovered, ok := m.recoverKey(dir); err != nil && ok {
 		key, err = recovered, nil
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
@@ -39,15 +40,12 @@ type RecoverConfig struct {
 
 // ReadKit takes the secrets, and by default the source, from a recovery kit. The file "-" is stdin, and
 // "" is none.
-func (c *RestoreConfig) ReadKit(file string, stdin io.Reader) (err error) {
-	switch file {
-	case "":
+func (c *RestoreConfig) ReadKit(file string) (err error) {
+	if file == "" {
 		return c.probeSource()
-	case "-":
-		c.kit, err = recoverykit.Read(stdin)
-	default:
-		c.kit, err = recoverykit.ReadFile(file)
 	}
+	c.kitFile = file
+	c.kit, err = recoverykit.ReadFile(file)
 	if c.From = cmp.Or(c.From, c.kit.Destination); err == nil {
 		err = c.probeSource()
 	}
@@ -130,21 +128,20 @@ func (c RecoverConfig) restoreNode(ctx context.Context, managed bool, out io.Wri
 	c.protectSealKey = managed
 	// With the storage keys in place, no secret is restored unencrypted. A restore that is refused
 	// must not change the protection of existing data.
-	protectsFirst := isNew || c.Force && node.describeSecrets(nil).HasCredentials()
-	if managed && protectsFirst {
-		c.protectServiceKeys(ctx, node, out)
+	protect := func() { c.protectServiceKeys(ctx, node, out) }
+	if managed && (isNew || c.Force && node.describeSecrets(nil).HasCredentials()) {
+		protect()
+	} else if managed {
+		c.beforeApply = protect
 	}
 	if err := Restore(ctx, c.RestoreConfig, node.ListTargets(), out); err != nil {
 		return err
-	}
-	if managed && !protectsFirst {
-		c.protectServiceKeys(ctx, node, out)
 	}
 	if isNew && node.Config.Server.DataDir != "" && datamarker.IsOnRootFileSystem(node.Core.Dir) {
 		fmt.Fprintf(out, "warning: %s was created on the root file system. If it belongs on another disk, "+
 			"stop Sotto, delete the restored data, mount the disk and repeat the command\n", node.Core.Dir)
 	}
-	if err := errors.Join(datamarker.Write(c.ConfigFile, node.Core.Dir), kitrecord.Write(node.Core.Dir, c.kit)); err != nil {
+	if err := errors.Join(datamarker.Write(c.ConfigFile, node.Core.Dir), kitrecord.Write(node.Core.Dir, c.kit, exposure.IsOnDisk(c.kitFile))); err != nil {
 		fmt.Fprintf(out, "warning: %v\n", err)
 	}
 	if err := c.adoptNodeName(node, out); err != nil {

@@ -39,7 +39,9 @@ type RestoreConfig struct {
 	AllowUnauthenticated bool
 
 	kit            recoverykit.Kit // supplies the secrets that no file does
-	protectSealKey bool            // install it as a systemd credential
+	kitFile        string
+	protectSealKey bool   // install it as a systemd credential
+	beforeApply    func() // called once all parts are checked; may be nil
 }
 
 // FromDestination reports whether From is a directory or a bucket, as opposed to one file.
@@ -125,6 +127,9 @@ func Restore(ctx context.Context, c RestoreConfig, targets []Target, out io.Writ
 	}
 	if err := r.beginLine(); err != nil {
 		return err
+	}
+	if c.beforeApply != nil {
+		c.beforeApply()
 	}
 	for i, j := range r.jobs {
 		if err := j.apply(ctx, out); err != nil {

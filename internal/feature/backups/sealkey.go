@@ -76,9 +76,10 @@ func holdsOtherSealKey(file string, key []byte) bool {
 	return !errors.Is(err, fs.ErrNotExist) && !bytes.Equal(current, key)
 }
 
-// installSealKey prefers a systemd credential if protect is set, or if one is in use.
+// installSealKey prefers a systemd credential if protect is set, and insists on one if the KMS's keys
+// are protected.
 func installSealKey(file string, key []byte, protect bool, out io.Writer) error {
-	if protect || sealkey.IsProtected(file) {
+	if required := sealkey.NeedsCredential(file); protect || required {
 		err := sealkey.Store(file, key)
 		if err == nil {
 			fmt.Fprintf(out, "%s: installed the seal key as a systemd credential\n", sealkey.LocateCredential(file).File)
@@ -91,6 +92,9 @@ func installSealKey(file string, key []byte, protect bool, out io.Writer) error 
 				}
 				return os.RemoveAll(file)
 			})
+		}
+		if required {
+			return fmt.Errorf("%w; correct that, and run `sotto setup seal-key protect --kit -` with the recovery kit or the key", err)
 		}
 		fmt.Fprintf(out, "warning: cannot protect the seal key with a systemd credential: %v\n", err)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"filippo.io/age"
@@ -22,7 +21,7 @@ type Secret struct {
 }
 
 func (s Secret) passphrase() (string, error) {
-	text, err := os.ReadFile(s.PassphraseFile)
+	text, err := readSecretFile(s.PassphraseFile)
 	if err != nil {
 		return "", err
 	}
@@ -39,14 +38,19 @@ func (s Secret) readKeys() ([]byte, error) {
 	return readOrExtract(s.KeyFile, func(kit recoverykit.Kit) string { return kit.BackupKey })
 }
 
-// readOrExtract returns the content of a file or, if it is a recovery kit, one of its fields.
-func readOrExtract(name string, field func(recoverykit.Kit) string) ([]byte, error) {
-	file, err := os.Open(name)
+// readSecretFile returns the content of a file, or of standard input for the name "-".
+func readSecretFile(name string) ([]byte, error) {
+	file, err := recoverykit.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, maxKeyFileBytes))
+	return io.ReadAll(io.LimitReader(file, maxKeyFileBytes))
+}
+
+// readOrExtract returns the content of a file or, if it is a recovery kit, one of its fields.
+func readOrExtract(name string, field func(recoverykit.Kit) string) ([]byte, error) {
+	text, err := readSecretFile(name)
 	if err != nil {
 		return nil, err
 	}

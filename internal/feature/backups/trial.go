@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -38,12 +39,21 @@ func RestoreTrial(ctx context.Context, c RecoverConfig, dir string, environ []st
 	if err != nil {
 		return err
 	}
+	keys := "Its keys are not encrypted"
+	if systemd.Manages(systemd.ConfigFile) {
+		// Without a seal key, there are no recovery copies: a trial copy is restored again instead.
+		if err := node.describeSecrets(nil).CreateKeys(ctx); err == nil {
+			keys = "It has all your data"
+		} else if exposure.IsMachineProtected() {
+			return fmt.Errorf("restore: protect the keys of the trial copy: %w", err)
+		}
+	}
 	err = Restore(ctx, c.RestoreConfig, node.ListTargets(), out)
 	if err := errors.Join(err, os.RemoveAll(datadir.Cluster(dir))); err != nil { // the copy is no member
 		return err
 	}
 	fmt.Fprintf(out, "restored a trial copy, which reaches no other server and makes no backups. Start it with\n\n  sotto serve --config %s\n\n"+
-		"and open %s on this machine. Its keys are not encrypted, so delete %s when you have finished.\n", trial.LocateConfig(dir), node.Config.Server.URL, dir)
+		"and open %s on this machine. %s, so delete %s when you have finished.\n", trial.LocateConfig(dir), node.Config.Server.URL, keys, dir)
 	return nil
 }
 

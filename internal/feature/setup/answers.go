@@ -31,7 +31,7 @@ type Answers struct {
 	KernelForwarding  *bool             `negatable:"" help:"Forward media and TURN with eBPF, which saves CPU time and gives the appliance more privileges (default: no)."`
 	Data              string            `type:"path" help:"Data directory, for example on another disk (default: /var/lib/sotto)." placeholder:"DIR"`
 	Set               map[string]string `mapsep:"none" json:"-" help:"Key of the configuration file, such as media.public_addresses=203.0.113.10. Repeatable." placeholder:"KEY=VALUE"`
-	KitFile           string            `type:"path" json:"-" help:"Write the recovery kit to this new file instead of standard output." placeholder:"FILE"`
+	KitFile           string            `type:"path" json:"-" help:"Write the recovery kit to this new file instead of standard output. Choose one in /run, because a disk keeps deleted files." placeholder:"FILE"`
 	NoDNSCheck        bool              `name:"no-dns-check" help:"Continue even if the DNS name does not resolve."`
 	Yes               bool              `json:"-" help:"Ask nothing, as without a terminal."`
 }

@@ -31,7 +31,7 @@ const (
 	bucketTimeout = 20 * time.Second
 )
 
-var errForeignBackups = errors.New("holds the backups of another installation; restore them with `sotto restore --kit FILE`, or choose another --backup-to")
+var errForeignBackups = errors.New("holds the backups of another installation; restore them with `sotto restore --kit -`, or choose another --backup-to")
 
 // hasData reports whether an appliance or one of its services has run on a data directory.
 func hasData(dir string) bool {

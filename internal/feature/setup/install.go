@@ -10,11 +10,11 @@ import (
 	"net/http"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/auth/servicekey"
+	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 	"github.com/sotto-edge/sotto/kms/ops"
 )
@@ -165,7 +166,7 @@ func (in installer) appointOfficer(ctx context.Context) error {
 	if p.state.OfficerKey == "" {
 		p.state.OfficerKey = "ko_" + id.Secret()
 	}
-	if err := p.state.save(); err != nil {
+	if err := p.state.save(ctx); err != nil {
 		return err
 	}
 	officer := ops.Named{Name: officerName, Credential: p.state.OfficerKey}
@@ -175,7 +176,7 @@ func (in installer) appointOfficer(ctx context.Context) error {
 	p.state.OfficerKey = officer.Credential // a KMS of an earlier version chooses its own
 	p.report("Approvals", "single-administrator mode: the kit alone lets a service read all messages, or deletes keys;\n"+
 		"`sotto kms officers require-two` requires a second person")
-	return p.state.save()
+	return p.state.save(ctx)
 }
 
 // approveRecorder takes the connector's key from its own directory, and not from the appliance.
@@ -235,16 +236,11 @@ func (in installer) makeBackup(ctx context.Context) error {
 		return fmt.Errorf("%w\n%s", err, out)
 	}
 	to, note := p.appliance.Backup.To[0], ""
-	if isSameDevice(to, p.dataDir) {
+	if mount.IsSameDevice(to, p.dataDir) {
 		note = "\nThat is the disk of the data: copy it elsewhere regularly, or add a bucket in the console."
 	}
 	p.report("Backups", "every %d h to %s; the first one is complete%s", p.appliance.Backup.EveryHours, to, note)
 	return nil
-}
-
-func isSameDevice(a, b string) bool {
-	var x, y syscall.Stat_t
-	return syscall.Stat(a, &x) == nil && syscall.Stat(b, &y) == nil && x.Dev == y.Dev
 }
 
 // deliverKit removes the machine's copy of the backup key and of the officer's credential.
@@ -263,7 +259,8 @@ func (in installer) deliverKit(context.Context) error {
 			return err
 		}
 	}
-	if err := kitrecord.Write(p.dataDir, kit); err != nil {
+	file, exposed := cmp.Or(p.KitFile, exposure.Stdout), p.state.Exposed
+	if err := kitrecord.Write(p.dataDir, kit, exposed); err != nil {
 		return err
 	}
 	if p.KitFile == "" {
@@ -274,6 +271,15 @@ func (in installer) deliverKit(context.Context) error {
 	}
 	if err != nil {
 		return err
+	}
+	exposure.Warn(p.Stderr, "the recovery kit", file)
+	if exposed && exposure.IsMachineProtected() {
+		fmt.Fprintf(p.Stderr, "warning: an earlier run has written secrets of this kit to the disk unencrypted; %s\n", replaceKitAdvice)
+	}
+	if exposure.IsOnDisk(file) {
+		if err := kitrecord.Write(p.dataDir, kit, true); err != nil {
+			fmt.Fprintln(p.Stderr, "warning:", err) // the kit must not be delivered twice
+		}
 	}
 	return p.state.remove()
 }

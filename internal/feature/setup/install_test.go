@@ -31,7 +31,7 @@ func TestOfficerOutlivesInterrupt(t *testing.T) {
 		}))
 	}()
 	for range 2 {
-		p := &plan{Config: Config{Stderr: io.Discard}, state: must.Get(loadState(dir + "/sotto.toml"))(t), dataDir: dir}
+		p := &plan{Config: Config{Stderr: io.Discard}, state: must.Get(loadState(t.Context(), dir+"/sotto.toml", false))(t), dataDir: dir}
 		if (installer{plan: p}).appointOfficer(t.Context()) == nil {
 			t.Fatal("no error without a response")
 		}

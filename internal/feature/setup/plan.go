@@ -31,7 +31,7 @@ func makePlan(ctx context.Context, cfg Config) (_ *plan, err error) {
 	if !p.managed && cfg.KernelForwarding != nil {
 		return nil, errForwardingUnmanaged
 	}
-	if p.state, err = loadState(cfg.ConfigFile); err != nil {
+	if p.state, err = loadState(ctx, cfg.ConfigFile, p.managed); err != nil {
 		return nil, err
 	}
 	file, err := readConfigFile(cfg.ConfigFile)

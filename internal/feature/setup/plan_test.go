@@ -87,13 +87,13 @@ func TestPlanRefusals(t *testing.T) {
 
 func TestConcurrentRunIsRefused(t *testing.T) {
 	dir := t.TempDir()
-	first, second := must.Get(loadState(dir+"/f"))(t), must.Get(loadState(dir+"/f"))(t)
-	must.Succeed(t, first.acquire())
-	resumed := must.Get(loadState(dir + "/f"))(t)
-	if resumed.BackupKey != first.BackupKey || resumed.acquire() == nil {
+	first, second := must.Get(loadState(t.Context(), dir+"/f", false))(t), must.Get(loadState(t.Context(), dir+"/f", false))(t)
+	must.Succeed(t, first.acquire(t.Context()))
+	resumed := must.Get(loadState(t.Context(), dir+"/f", false))(t)
+	if resumed.BackupKey != first.BackupKey || resumed.acquire(t.Context()) == nil {
 		t.Error("a run must keep the backup key, and wait for the end of the first")
 	}
-	if first.release(); second.acquire() == nil {
+	if first.release(); second.acquire(t.Context()) == nil {
 		t.Error("a run has replaced the backup key of another")
 	}
 }
@@ -123,7 +123,7 @@ func TestDomains(t *testing.T) {
 		if got := p.appliance; got.Identity.Domain != c.want || got.KMS.Domain != c.want || !strings.HasPrefix(got.Server.URL, "https://meet."+c.want) {
 			t.Errorf("%+v:\n%s", c, p.text)
 		}
-		must.Succeed(t, p.state.save())
+		must.Succeed(t, p.state.save(t.Context()))
 		cfg.Domain = ""
 		if resumed := must.Get(makePlan(t.Context(), cfg))(t); resumed.Domain != c.want {
 			t.Errorf("%+v: a repeated run takes %s", c, resumed.Domain)

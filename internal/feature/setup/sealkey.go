@@ -16,14 +16,18 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
+
+const maxKitBytes = 64 << 10
 
 // Node describes an existing installation on this machine.
 type Node struct {
 	ConfigFile, DataDir string
 	Services            supervisor.Descriptors
-	UsesShares          bool // kms.sealed
+	UsesShares          bool     // kms.sealed
+	BackupKeys          []string // backup.keys
 }
 
 func (n Node) describeSecrets(sealKey []byte) servicesecrets.Machine {
@@ -33,15 +37,37 @@ func (n Node) describeSecrets(sealKey []byte) servicesecrets.Machine {
 	return servicesecrets.Machine{DataDir: n.DataDir, Services: n.Services, SealKey: sealKey}
 }
 
-// repairSealKey writes the key of a recovery kit to the key file. Without kitFile, it does so only if a
-// kit was copied to that file. It never replaces a key that can be read.
-func repairSealKey(file, kitFile string) error {
+// readKitOrKey accepts a copy of the seal key in place of a recovery kit.
+func readKitOrKey(name string) (recoverykit.Kit, error) {
+	source, err := recoverykit.Open(name)
+	if err != nil {
+		return recoverykit.Kit{}, err
+	}
+	defer source.Close()
+	text, err := io.ReadAll(io.LimitReader(source, maxKitBytes))
+	defer clear(text)
+	if err != nil {
+		return recoverykit.Kit{}, err
+	}
+	if key := bytes.TrimSpace(text); sealkey.CheckFormat(key) == nil {
+		return recoverykit.Kit{SealKey: string(key)}, nil
+	}
+	kit, err := recoverykit.Parse(text)
+	if err != nil {
+		return kit, fmt.Errorf("%s: %w", name, err)
+	}
+	return kit, nil
+}
+
+// repairSealKey installs the key of a recovery kit, as a credential if protect is set. Without kitFile,
+// it does so only if a kit was copied to the key file. It never replaces a key that can be read.
+func repairSealKey(file, kitFile string, protect bool) error {
 	var kit recoverykit.Kit
 	var err error
 	if kitFile != "" {
-		kit, err = recoverykit.ReadFile(kitFile)
+		kit, err = readKitOrKey(kitFile)
 	} else {
-		text, _ := atomicfile.Read(file, 64<<10) // sealkey.Read reports the error
+		text, _ := atomicfile.Read(file, maxKitBytes) // sealkey.Read reports the error
 		defer clear(text)
 		if kit, err = recoverykit.Parse(text); errors.Is(err, recoverykit.ErrNotKit) {
 			return nil
@@ -55,6 +81,11 @@ func repairSealKey(file, kitFile string) error {
 	switch {
 	case kit.SealKey == "":
 		return errors.New("the recovery kit has no seal key")
+	case err != nil && protect:
+		if err := sealkey.Store(file, []byte(kit.SealKey+"\n")); err != nil {
+			return err
+		}
+		return supervisor.AsOwner(filepath.Dir(file), func() error { return os.RemoveAll(file) }) // it would take precedence
 	case err != nil:
 		return supervisor.AsOwner(filepath.Dir(file), func() error { return atomicfile.Put(file, []byte(kit.SealKey+"\n"), 0o400) })
 	case string(bytes.TrimSpace(current)) != kit.SealKey:
@@ -64,20 +95,49 @@ func repairSealKey(file, kitFile string) error {
 	return nil
 }
 
+// isKMSNew reports whether the KMS has yet to create its root key: the installation has no data, or it
+// is protected, outside a cluster, and has never run a KMS. Otherwise a missing seal key is a lost one.
+func isKMSNew(dataDir string) bool {
+	dir := datadir.KMS(dataDir)
+	return !hasData(dataDir) ||
+		secretfile.LocateCredential(dir).IsInstalled() && !exists(filepath.Join(dir, "static-seed")) && !exists(datadir.Cluster(dataDir))
+}
+
+// prepareFirstStart creates the directories of a new installation and, with createKey, the seal key of
+// a new KMS, which could write it only to a plain file.
+func prepareFirstStart(ctx context.Context, dataDir string, createKey bool) error {
+	if !hasData(dataDir) {
+		if err := systemd.Prepare(ctx); err != nil {
+			return err
+		}
+	}
+	file := datadir.KMSSealKey(datadir.KMS(dataDir))
+	if !createKey || !isKMSNew(dataDir) || exists(file) || sealkey.HasCredential(file) {
+		return nil
+	}
+	return sealkey.Store(file, sealkey.Generate())
+}
+
 // ManageSealKey runs `sotto setup seal-key`, whose actions are print, protect and unprotect. kitFile may
 // be empty.
 func ManageSealKey(ctx context.Context, action, kitFile string, node Node, out io.Writer) error {
 	configFile, dataDir := node.ConfigFile, node.DataDir
+	usesKey := node.Services.Runs("kms") && !node.UsesShares
+	if action == "protect" && systemd.Manages(configFile) {
+		if err := prepareFirstStart(ctx, dataDir, usesKey && kitFile == ""); err != nil {
+			return err
+		}
+	}
 	file := datadir.KMSSealKey(datadir.KMS(dataDir))
 	if action == "print" && kitFile != "" {
 		return errors.New("--kit needs the action protect or unprotect")
 	} else if action != "print" && datadir.IsSeparated(dataDir) {
-		if err := repairSealKey(file, kitFile); err != nil {
+		if err := repairSealKey(file, kitFile, action == "protect"); err != nil {
 			return err
 		}
 	}
 	key, err := sealkey.Read(file)
-	needsKey := action == "print" || node.Services.Runs("kms") && !node.UsesShares
+	needsKey := action == "print" || usesKey
 	if err != nil && (needsKey || !errors.Is(err, fs.ErrNotExist)) {
 		return fmt.Errorf("read the seal key: %w; %s", err, sealkey.AdviseRecovery(file))
 	}

@@ -19,7 +19,7 @@ func examineServiceKeys(ctx context.Context, m servicesecrets.Machine) doctor.Li
 	switch status, err := m.Examine(); {
 	case err != nil:
 		line.Status, line.Found = doctor.Fail, "unreadable: "+oneline.Format(err)
-		line.Do = "if the machine has a TPM, check that it works; otherwise run `sotto setup seal-key protect --kit FILE` with the recovery kit"
+		line.Do = "if the machine has a TPM, check that it works; otherwise run `sotto setup seal-key protect --kit -` with the recovery kit on standard input"
 	case len(status.Unencrypted) > 0:
 		line.Found = "in plain files (" + strings.Join(status.Unencrypted, ", ") + "), so a copy of the data can act as those services"
 		if !datadir.IsSeparated(m.DataDir) {

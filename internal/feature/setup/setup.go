@@ -4,7 +4,7 @@
 //   - It refuses a machine that has data, unless an unfinished run created that data.
 //   - It writes nothing until the answers, DNS and the ports have been checked.
 //   - Every later step can be repeated. The secrets of the recovery kit stay in a private file until
-//     the kit has been delivered.
+//     the kit has been delivered. If the machine's keys can be protected, that file is encrypted too.
 //   - A choice that the console can change is stored as a console setting, because the configuration
 //     file would override the console.
 package setup
@@ -70,7 +70,7 @@ func Run(ctx context.Context, cfg Config) error {
 		err = systemd.CreatePublicDir(filepath.Dir(cfg.ConfigFile))
 	}
 	if err == nil {
-		err = p.state.acquire()
+		err = p.state.acquire(ctx)
 	}
 	if errors.Is(err, fs.ErrPermission) && os.Geteuid() != 0 {
 		err = fmt.Errorf("%w; run as root, or name a configuration file of your own with --config", err)

@@ -7,6 +7,7 @@
 package recoverykit
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -14,8 +15,10 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"sync"
 	"unicode"
 
+	"golang.org/x/term"
 	textunicode "golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
@@ -30,7 +33,7 @@ const (
 	maxBytes     = 64 << 10
 
 	preamble = "Keep this text secret and away from the server. With the backups, it decrypts\n" +
-		"every message. To restore, install Sotto and run: sotto restore --kit FILE\n\n"
+		"every message. To restore, install Sotto and run: sotto restore --kit -\n\n"
 )
 
 // Mail programs quote lines, and editors capitalize them.
@@ -165,9 +168,27 @@ func Read(r io.Reader) (Kit, error) {
 	return Parse(text)
 }
 
-// ReadFile parses a file.
+// readStdin keeps its result, because a command may need several secrets of one kit.
+var readStdin = sync.OnceValues(func() ([]byte, error) {
+	if term.IsTerminal(int(os.Stdin.Fd())) {
+		fmt.Fprintln(os.Stderr, "Paste the recovery kit or the key, and press Ctrl-D on a new line.")
+	}
+	return io.ReadAll(io.LimitReader(os.Stdin, maxBytes))
+})
+
+// Open opens a file with a kit or another secret. The name "-" is standard input, which lets an
+// operator keep the secret off the disk; it can be opened repeatedly.
+func Open(name string) (io.ReadCloser, error) {
+	if name != "-" {
+		return os.Open(name)
+	}
+	text, err := readStdin()
+	return io.NopCloser(bytes.NewReader(text)), err
+}
+
+// ReadFile parses a file, or standard input for the name "-".
 func ReadFile(name string) (Kit, error) {
-	file, err := os.Open(name)
+	file, err := Open(name)
 	if err != nil {
 		return Kit{}, err
 	}

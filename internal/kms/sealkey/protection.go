@@ -59,7 +59,7 @@ func DescribeCredential(ctx context.Context, credential systemd.Credential) Prot
 
 // AdviseRecovery tells an operator what to do about a key that Read cannot return.
 func AdviseRecovery(file string) string {
-	const useKit = "run `sotto setup seal-key protect --kit FILE` with the recovery kit"
+	const useKit = "run `sotto setup seal-key protect --kit -` with the recovery kit on standard input"
 	if binding, err := LocateCredential(file).ReadBinding(); err != nil || binding != systemd.BoundToTPM || !IsProtected(file) {
 		return useKit
 	}

@@ -15,8 +15,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
@@ -49,6 +52,13 @@ func IsProtected(file string) bool {
 	return errors.Is(err, fs.ErrNotExist) && HasCredential(file)
 }
 
+// NeedsCredential reports whether a new key must not be written to the file, because the KMS's keys
+// are protected. Any user can call it.
+func NeedsCredential(file string) bool {
+	dir := strings.TrimSuffix(filepath.Dir(file), "-seal")
+	return file == datadir.KMSSealKey(dir) && (HasCredential(file) || secretfile.LocateCredential(dir).IsInstalled())
+}
+
 // Open is seal.OpenFile for a key that may be in the credential.
 func Open(file, dataDir string) (seal.Keeper, error) {
 	if !IsProtected(file) {
@@ -74,13 +84,14 @@ func Read(file string) ([]byte, error) {
 	}
 	defer f.Close()
 	key, err := io.ReadAll(io.LimitReader(f, maxKeyBytes))
-	if err = errors.Join(err, checkFormat(key)); err != nil {
+	if err = errors.Join(err, CheckFormat(key)); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	return key, nil
 }
 
-func checkFormat(key []byte) error {
+// CheckFormat fails unless key is the text of a key file.
+func CheckFormat(key []byte) error {
 	keeper, err := seal.ParseKeyFile(key)
 	if err != nil {
 		return err
@@ -103,7 +114,7 @@ func readCredential(file string) ([]byte, error) {
 // Store writes the credential, once systemd has shown that it can pass it to the KMS. A credential
 // with another key is renamed.
 func Store(file string, key []byte) error {
-	if err := checkFormat(key); err != nil {
+	if err := CheckFormat(key); err != nil {
 		return err
 	}
 	return LocateCredential(file).Store(context.Background(), key)

@@ -24,7 +24,7 @@ import (
 )
 
 const repairAdvice = "only root and the service can decrypt it, on the machine that encrypted it; " +
-	"if root cannot either, run `sotto setup seal-key protect`, and if that fails, `sotto setup seal-key protect --kit FILE` with the recovery kit"
+	"if root cannot either, run `sotto setup seal-key protect`, and if that fails, `sotto setup seal-key protect --kit -` with the recovery kit on standard input"
 
 // HasSecretName reports whether a file has the name of a secret, or of a copy that a join or a change
 // of domain keeps. Every reader of such a file must use this package.

@@ -89,3 +89,9 @@ func CanChown(dir string, uid int) bool {
 
 // GetOwner returns the user ID of a file's owner.
 func GetOwner(info fs.FileInfo) int { return int(info.Sys().(*syscall.Stat_t).Uid) }
+
+// IsSameDevice reports whether two files exist and are on one file system.
+func IsSameDevice(a, b string) bool {
+	var x, y syscall.Stat_t
+	return syscall.Stat(a, &x) == nil && syscall.Stat(b, &y) == nil && x.Dev == y.Dev
+}

@@ -2,10 +2,12 @@ package systemd
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 )
 
 const (
@@ -67,7 +69,7 @@ func (c Credential) encryptWithTPM(ctx context.Context, secret []byte) (encrypte
 			return nil, err
 		}
 		var decrypted []byte
-		decrypted, err = runTool(ctx, encrypted, "systemd-creds", "decrypt", "--name="+c.Name, "-", "-")
+		decrypted, err = c.DecryptContent(ctx, encrypted)
 		if clear(decrypted); err == nil {
 			return encrypted, nil
 		}
@@ -85,6 +87,11 @@ func isHostKeyVolatile(ctx context.Context) bool {
 // Decrypt returns the secret.
 func (c Credential) Decrypt(ctx context.Context) ([]byte, error) {
 	return runTool(ctx, nil, "systemd-creds", "decrypt", "--name="+c.Name, c.File, "-")
+}
+
+// DecryptContent returns the secret in a result of Encrypt.
+func (c Credential) DecryptContent(ctx context.Context, encrypted []byte) ([]byte, error) {
+	return runTool(ctx, encrypted, "systemd-creds", "decrypt", "--name="+c.Name, "-", "-")
 }
 
 // CheckDelivery fails unless systemd can pass the credential to a sandboxed unit of a user. In some
@@ -108,8 +115,21 @@ func (c Credential) listSettings() []string {
 	return settings
 }
 
-// ReadDelivered returns the secret if systemd has passed it to this process.
+func (c Credential) formatVariableName() string {
+	return "SOTTO_SERVICE_CREDENTIAL_" + strings.ToUpper(strings.ReplaceAll(c.Name, "-", "_"))
+}
+
+// FormatVariable returns the environment variable that passes the secret to a child process, which
+// has no unit.
+func (c Credential) FormatVariable(secret []byte) string {
+	return c.formatVariableName() + "=" + hex.EncodeToString(secret)
+}
+
+// ReadDelivered returns the secret if systemd or the parent process has passed it to this process.
 func (c Credential) ReadDelivered() (secret []byte, ok bool) {
+	if secret, err := hex.DecodeString(os.Getenv(c.formatVariableName())); err == nil && len(secret) > 0 {
+		return secret, true
+	}
 	dir := os.Getenv("CREDENTIALS_DIRECTORY")
 	if dir == "" {
 		return nil, false

@@ -46,11 +46,15 @@ func (c Credential) holdsSecret(ctx context.Context, secret []byte) bool {
 	return err == nil && bytes.Equal(stored, secret)
 }
 
-// Strengthen encrypts the secret again if that adds the host key or the TPM.
-func (c Credential) Strengthen(ctx context.Context) error {
+// IsWeak reports whether encrypting the secret again would add the host key or the TPM.
+func (c Credential) IsWeak(ctx context.Context) (bool, error) {
 	binding, err := c.ReadBinding()
-	canAddTPM := binding == BoundToHostKey && HasTPM(ctx) && c.CheckTPM(ctx) == nil
-	if !canAddTPM && binding != BoundToNothing {
+	return binding == BoundToNothing || binding == BoundToHostKey && HasTPM(ctx) && c.CheckTPM(ctx) == nil, err
+}
+
+// Strengthen encrypts the secret again if the credential is weak.
+func (c Credential) Strengthen(ctx context.Context) error {
+	if weak, err := c.IsWeak(ctx); !weak {
 		return err
 	}
 	secret, err := c.Decrypt(ctx)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
+	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -100,6 +101,9 @@ func (c kmsServicesAdd) Run(env Environment) error {
 	if err != nil {
 		return err
 	}
+	if stored, _ := os.ReadFile(c.KeyFile); !secretfile.IsEncrypted(stored) {
+		exposure.Warn(env.Stderr, "the service's key", c.KeyFile)
+	}
 	key := token.NewSigner(seed).Public()
 	if err := c.Call(env, "services", keyring.Account{Name: c.Name, Type: keyring.Service(c.Type), Key: key}, &empty{}); err != nil {
 		return err
@@ -186,6 +190,7 @@ func (f Flags) appointOfficer(env Environment, path, name string) error {
 		return err
 	}
 	fmt.Fprintln(env.Stdout, added.Credential)
+	exposure.Warn(env.Stderr, "the credential", exposure.Stdout)
 	return nil
 }
 

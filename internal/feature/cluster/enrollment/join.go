@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
@@ -34,10 +35,20 @@ func (in Instance) Join(ctx context.Context, text string, force bool, out io.Wri
 	case b.domain != in.Domain:
 		return fmt.Errorf("the bundle is for the domain %s, but this node has %s: set %s.domain or pass -domain", b.domain, in.Domain, in.Service)
 	}
-	return supervisor.AsOwner(in.Dir, func() error { return in.installBundle(ctx, b, force, out) })
+	if err := supervisor.AsOwner(in.Dir, func() error { return in.installBundle(ctx, b, force, out) }); err != nil {
+		return err
+	}
+	if in.protectedKey != nil {
+		if err := sealkey.Store(in.SealKey, in.protectedKey); err != nil {
+			return fmt.Errorf("protect the seal key: %w; fix that and join again with a new bundle", err)
+		}
+	}
+	fmt.Fprintf(out, "This node has joined %s of %s.\n", in.title(), in.Domain)
+	return nil
 }
 
-func (in Instance) installBundle(ctx context.Context, b bundle, force bool, out io.Writer) (err error) {
+// installBundle leaves a seal key that needs a credential, which only root can write, in protectedKey.
+func (in *Instance) installBundle(ctx context.Context, b bundle, force bool, out io.Writer) (err error) {
 	db, err := in.openRegistered(ctx)
 	if err != nil {
 		return err
@@ -84,14 +95,17 @@ func (in Instance) installBundle(ctx context.Context, b bundle, force bool, out 
 	}); err != nil {
 		return err
 	}
+	hasSealKey := files[sealKeyEntry] != nil
+	if hasSealKey && sealkey.NeedsCredential(in.SealKey) {
+		in.protectedKey, files[sealKeyEntry] = files[sealKeyEntry], nil
+	}
 	if err = in.writeSecrets(files, conflicts, out); err == nil {
 		err = errors.Join(in.writeMembership(membership{ID: db.record.ID, Cluster: true}), in.Schema.Describe(in.Dir, in.Database).LossMarker().Write())
 	}
 	if err != nil {
 		return fmt.Errorf("%w; fix that and join again with a new bundle", err)
 	}
-	fmt.Fprintf(out, "This node has joined %s of %s.\n", in.title(), in.Domain)
-	if in.Service == datadir.KindKMS && files[sealKeyEntry] == nil {
+	if in.Service == datadir.KindKMS && !hasSealKey {
 		fmt.Fprintln(out, "The bundle has no seal key. With shares, set kms.sealed = true and run `sotto kms unseal` on this node after each start. With a hardware module, start the KMS with -seal-module and a module that holds the same key.")
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 )
 
 // database is that of the appliance or of one service.
@@ -103,9 +104,10 @@ func (n Node) createDatabase(ctx context.Context, l Layout, s *Server, service, 
 }
 
 // setSIPKey sets the key that gateways with a shared database need, to the gateway's own if it has one.
-// The file belongs to the appliance, which sends a child gateway its settings.
+// The file belongs to the appliance, which sends a child gateway its settings. A protected gateway
+// keeps its own encrypted file instead, which an invitation carries.
 func (n Node) setSIPKey(l Layout, doc *tomledit.Document) error {
-	if !l.Config.SIP.Enabled || l.Config.SIP.SecretKey != "" {
+	if !l.Config.SIP.Enabled || l.Config.SIP.SecretKey != "" || secretfile.LocateCredential(datadir.SIP(l.DataDir)).IsInstalled() {
 		return nil
 	}
 	path, key := filepath.Join(filepath.Dir(n.ConfigFile), "sip-secret-key"), ""

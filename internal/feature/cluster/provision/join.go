@@ -31,6 +31,9 @@ type JoinConfig struct {
 	Force     bool              // replace files that differ, and leave this node's own data unused
 	// JoinService installs the bundle of the KMS or of the identity service, unless it has joined.
 	JoinService func(l Layout, service, bundle string) error
+	// CreateStorageKeys, if not nil, is called before a new member writes the secrets of any service. It
+	// may move the services' directories.
+	CreateStorageKeys func(Layout) error
 	// ProtectKeys, if not nil, is called once the node has become a member.
 	ProtectKeys func()
 }
@@ -76,6 +79,14 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	for _, db := range l.listDatabases() {
 		if err := Execute(ctx, db.url, "SELECT"); err != nil {
 			return fmt.Errorf("%s: %w", db.key, err)
+		}
+	}
+	if !isMember && cfg.CreateStorageKeys != nil {
+		if err := cfg.CreateStorageKeys(l); err != nil {
+			return fmt.Errorf("create the storage keys: %w", err)
+		}
+		if l, err = n.loadWith(in.addSettings); err != nil {
+			return err
 		}
 	}
 	for _, d := range l.Services {
@@ -230,7 +241,7 @@ func (n Node) joinService(l Layout, d supervisor.Descriptor, in Invitation, cfg 
 				if err = l.installFile(f, io.Discard); err == nil {
 					fmt.Fprintf(n.Out, "Wrote the file %q of the %s service.\n", name, d.Name)
 				}
-			case cfg.Force:
+			case cfg.Force || name == datadir.SIPSecretKey: // no other key opens the shared database
 				err = l.installFile(f, n.Out)
 			case err == nil && !bytes.Equal(own.Content, f.Content):
 				fmt.Fprintf(n.Out, "Kept this node's own %s; --force replaces it.\n", f.Path)

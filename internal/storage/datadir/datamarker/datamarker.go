@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
@@ -40,6 +41,12 @@ func Write(configFile, dataDir string) error {
 		return fmt.Errorf("a missing data disk would go unnoticed: %w", err)
 	}
 	return nil
+}
+
+// ReadPackaged returns the recorded data directory of the package's units, or "".
+func ReadPackaged() string {
+	text, _ := os.ReadFile(unitsMarker) // most machines have none
+	return strings.TrimSuffix(string(text), "\n")
 }
 
 // Remove allows a start with an empty data directory.
