@@ -29,16 +29,16 @@ func TestBackupManual(t *testing.T) {
 	m.run("echo '# edited while running' >> " + configFile)
 	t.Log(m.run(readBlock(t, "operate/backup.md", "# to every destination")))
 	t.Log(m.run(readBlock(t, "reference/backups.md", "sotto backup --directory")))
-	m.run("cd /root; {\n" + readBlock(t, "operate/backup.md", "sotto recovery-kit") + "} > new; mv new recovery-kit.txt")
+	m.run("cd /root; {\n" + readBlock(t, "operate/backup.md", "sotto recovery-kit") + "} < recovery-kit.txt > new; mv new recovery-kit.txt")
 	const describeFiles = "set -- " + configFile + " /etc/default/sotto /var/lib/sotto-services/*/service.key " + recording +
 		"/*; sha256sum ${*/service.key/public-keys.json}; stat -c '%U:%G %a' $*" // a restore encrypts the private keys
 	before := m.run(describeFiles)
 
-	restore := readBlock(t, "operate/backup.md", "sotto restore --kit")
-	for _, command := range []string{restore, "sotto restore --kit - --from sotto-backup < recovery-kit.txt"} {
+	restore := withInput(readBlock(t, "operate/backup.md", "sotto restore --kit"), "recovery-kit.txt")
+	for _, command := range []string{restore, "sotto restore --kit recovery-kit.txt --from sotto-backup"} {
 		m.run("systemctl disable sotto; systemctl stop sotto 'sotto@*'; rm -r /srv/recordings /var/lib/sotto /var/lib/sotto-services /etc/default/sotto\n" +
 			"cat /root/placeholder > " + configFile)
-		m.run("cd /root; " + readBlock(t, "operate/backup.md", "sotto restore --verify"))
+		m.run("cd /root; " + withInput(readBlock(t, "operate/backup.md", "sotto restore --verify"), "recovery-kit.txt"))
 		t.Log(m.run("cd /root; " + command))
 		m.await(describeFiles, before)
 		awaitAdmin(t, "/readyz", "kms: ready", "identity: ready", "sip: ")

@@ -27,7 +27,12 @@ const (
 
 	previousRelease = "bf7ea736"
 	previousBinary  = checkout + "/.tools/releases/" + previousRelease + "/sotto" // shared with the compatibility tests
+
+	// releaseWithPlainState is 1.1.0, whose setup writes the secrets of the kit to the disk.
+	releaseWithPlainState = "d2f72762"
 )
+
+func locateRelease(commit string) string { return checkout + "/.tools/releases/" + commit + "/sotto" }
 
 func TestMain(m *testing.M) {
 	flag.Parse()
@@ -59,20 +64,22 @@ func buildAndRunInNamespace() error {
 			return err
 		}
 	}
-	if _, err := os.Stat(previousBinary); err != nil && suite.Selected(suite.Operations) {
-		if err := buildPreviousRelease(); err != nil {
-			fmt.Fprintln(os.Stderr, err) // only the test that needs it fails
+	for _, commit := range []string{previousRelease, releaseWithPlainState} {
+		if _, err := os.Stat(locateRelease(commit)); err != nil && suite.Selected(suite.Operations) {
+			if err := buildEarlierRelease(commit); err != nil {
+				fmt.Fprintln(os.Stderr, err) // only the test that needs it fails
+			}
 		}
 	}
 	_, err := netns.Enter()
 	return err
 }
 
-func buildPreviousRelease() error {
+func buildEarlierRelease(commit string) error {
 	_, err := tryRun(exec.Command("sh", "-ec", `source=$(mktemp -d); trap 'rm -r "$source"' EXIT
 		git -C "$1" archive "$2" | tar x -C "$source"
 		CGO_ENABLED=0 go build -C "$source" -o sotto ./cmd/sotto
-		install -D "$source/sotto" "$3.$$"; mv "$3.$$" "$3"`, "-", checkout, previousRelease, previousBinary))
+		install -D "$source/sotto" "$3.$$"; mv "$3.$$" "$3"`, "-", checkout, commit, locateRelease(commit)))
 	return err
 }
 

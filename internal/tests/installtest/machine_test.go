@@ -32,8 +32,13 @@ type machine struct {
 // appear in /mnt/test. A nil network is the test's own.
 func bootMachine(t *testing.T, shared string, network lab.Namespace) *machine {
 	t.Helper()
+	return bootMachineIn(t, t.TempDir(), shared, network)
+}
+
+// bootMachineIn is bootMachine for a machine that keeps its changes in the directory layers.
+func bootMachineIn(t *testing.T, layers, shared string, network lab.Namespace) *machine {
+	t.Helper()
 	base := suite.RequireTool(t, "debian")
-	layers := t.TempDir()
 	for _, dir := range []string{"upper", "work", "root"} {
 		must.Succeed(t, os.Mkdir(filepath.Join(layers, dir), 0o755))
 	}

@@ -92,7 +92,7 @@ func TestLostServiceDirectories(t *testing.T) {
 		m.run("systemctl stop sotto 'sotto@*'; rm -r /var/lib/sotto-services" + c.lost + "; systemctl start sotto")
 		awaitAdmin(t, "/readyz", "fault database_lost: identity")
 		m.expectFailure("sotto doctor", "identity.db is missing")
-		m.run("cd /root; " + c.repair)
+		m.run(withInput(c.repair, "/root/recovery-kit.txt"))
 		awaitAdmin(t, "/readyz", "kms: ready", "identity: ready")
 		s.expectKey(key)
 	}

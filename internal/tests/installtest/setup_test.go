@@ -131,7 +131,7 @@ func TestRepairsWithTheKit(t *testing.T) {
 	m.addHostName()
 	m.run("mkdir /disk; sotto setup " + email + " --data /disk/sotto --kit-file /root/recovery-kit.txt")
 	for _, repair := range []string{
-		readBlock(t, "operate/install.md", "protect --kit"),
+		withInput(readBlock(t, "operate/install.md", "protect --kit"), "recovery-kit.txt"),
 		"cp recovery-kit.txt " + seal + "/key; sotto setup seal-key protect; systemctl restart sotto",
 	} {
 		m.run("echo damaged > " + seal + ".cred; systemctl restart sotto@kms || true")
