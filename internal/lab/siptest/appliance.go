@@ -52,7 +52,14 @@ const gatewayReady = "connected to the appliance"
 // configuration continues the [sip] table.
 func StartAppliance(t testing.TB, extra string) *Appliance {
 	t.Helper()
+	return StartApplianceOn(t, "127.0.0.1", extra)
+}
+
+// StartApplianceOn is StartAppliance with a gateway on a loopback address such as "[::1]".
+func StartApplianceOn(t testing.TB, host, extra string) *Appliance {
+	t.Helper()
 	a := newAppliance(t)
+	a.SIP, a.SIPTLS = strings.Replace(a.SIP, "127.0.0.1", host, 1), strings.Replace(a.SIPTLS, "127.0.0.1", host, 1)
 	a.hasChild = true
 	a.startNode(t, fmt.Sprintf(gatewayConfig, a.SIP, a.SIPTLS, a.Certificate.CertFile, a.Certificate.KeyFile)+"enabled = true\n"+extra)
 	return a

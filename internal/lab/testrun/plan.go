@@ -56,7 +56,7 @@ func planCI() plan {
 			testPackage("internal/tests/clustertest", "TestSecondFailure", "TestKernelFanOutFallsBackAndReturns", "TestCapabilitiesAreDropped").withSuites("cluster"),
 			// TURN and its packet filter in eBPF.
 			testPackage("internal/tests/turntest", "TestKernelOfAppliance", "TestGuardOfAppliance", "TestRelayProgram"),
-			testPackage("internal/tests/phonetest", "TestSoftphoneJoinsMeeting"),
+			testPackage("internal/tests/phonetest", "TestSoftphoneJoinsMeeting", "TestPhoneAtTrunkAddress"),
 		},
 		{
 			testBrowserFile("web/e2e/meeting.test.mjs", alone),

@@ -311,9 +311,7 @@ func TestEmergencyCall(t *testing.T) {
 	putTrunk(t, c.Appliance, store.Trunk{Name: "backup", Address: backup.Address, KeepaliveSeconds: -1})
 	c.ctl("sip calling set emergencyTrunks=carrier", "error.*emergencyCallback")
 	c.ctl("sip calling set emergencyTrunks=carrier,backup emergencyNumbers=933 emergencyCallback="+dialInNumber, "933")
-	caller = carrier.Dial("911")
-	caller.Heard().AwaitPrompt(t, "en", prompt.Greeting)
-	caller.Request(200, "BYE", "")
+	carrier.Dial("911").Await("SIP/2.0 403", "only an account")
 	c.awaitLegs(0)
 	for _, command := range []string{"blocks add user " + ann, "blocks add destination +", "accounts set desk maxCalls=1", "trunks set carrier maxCalls=1", "policy set countries="} {
 		c.ctl("sip "+command, ".")

@@ -25,6 +25,11 @@ func (g *Gateway) lookUpAccount(_ context.Context, username string) (ua.Account,
 	return found, ok
 }
 
+func (g *Gateway) isAccount(username string) bool {
+	_, exists := g.cfg.Store.Snapshot().FindAccount(username)
+	return exists
+}
+
 // applyAccountChanges removes the registrations that the accounts no longer allow. An account that
 // is new or enabled again, or has a new password, starts without failures.
 func (g *Gateway) applyAccountChanges(before, after *store.Snapshot) {

@@ -49,13 +49,43 @@ func (g *Gateway) handleInvite(invite *ua.Invite) {
 		in.replaceCall()
 	case in.Header(peerHeader) != "":
 		in.servePeer()
-	case in.HasCredentials() || t != nil && t.InboundUsername != "" || t == nil && in.mustAuthenticate():
+	case in.HasCredentials() || t != nil && (t.InboundUsername != "" || in.isFromPhoneAt(t)) || t == nil && in.mustAuthenticate():
 		in.serveDigest()
 	case t != nil:
 		in.serveTrunk(t)
 	default:
 		in.serveUnauthenticated()
 	}
+}
+
+// isFromPhoneAt reports whether an INVITE that matches a trunk is that of a phone at the same address.
+// From alone does not decide, because a PBX may have an extension with an account's name. It does for
+// an emergency call, which no trunk can place, and which must not depend on a registration.
+func (in *incoming) isFromPhoneAt(t *trunk) bool {
+	_, isEmergency := in.settings.ParseEmergency(in.Target.User)
+	switch isService := in.EmergencyService != ""; {
+	case in.g.isAccount(in.From.User) && (isService || isEmergency):
+		return true
+	case isAnonymous(in.From.User) && (isService || in.isEmergencyOn(t.Trunk)) && hasAccounts(in.settings):
+		return true
+	}
+	return in.IsFromRegisteredPhone()
+}
+
+// isEmergencyOn reports whether a trunk calls an emergency number that is neither a route's number
+// nor the name under which the gateway has registered with it.
+func (in *incoming) isEmergencyOn(t store.Trunk) bool {
+	called := in.Target.User
+	if t.Register && called == t.Username { // the Request-URI is the registered contact
+		if called = in.To.User; called == t.Username {
+			return false
+		}
+	}
+	if _, isEmergency := in.settings.ParseEmergency(called); !isEmergency {
+		return false
+	}
+	route, routed := in.settings.InboundRoute(t.Name, called)
+	return !routed || route.Number == "*"
 }
 
 // mustAuthenticate reports whether a caller is challenged even with a valid meeting code: it claims
@@ -160,6 +190,9 @@ func (in *incoming) routeCall() (destination, *ua.Rejection) {
 	}
 	if called := in.findCalledUser(); called != "" {
 		return destination{person: called}, nil
+	}
+	if t := in.party.trunk; t != nil && in.isEmergencyOn(*t) { // a refusal lets a PBX try its next route
+		return destination{}, &ua.Rejection{Status: 403, Cause: causeRejected, Text: "only an account can call an emergency number"}
 	}
 	ctx, fromPhone := in.Context(), in.callsFromPhone()
 	route, routed := in.findRoute()

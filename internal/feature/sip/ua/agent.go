@@ -59,6 +59,9 @@ func Listen(cfg Config) (*Agent, error) {
 	if cfg.Trusted == nil {
 		cfg.Trusted = func(netip.Addr) bool { return false }
 	}
+	if cfg.IsAccount == nil {
+		cfg.IsAccount = func(string) bool { return false }
+	}
 	if cfg.Profile == nil {
 		cfg.Profile = func(netip.Addr) Profile { return Profile{} }
 	}
@@ -151,7 +154,7 @@ func (a *Agent) receiveMessage(f flow, m *sipmsg.Message, err error, admitted ad
 	a.stats.received.Add(1)
 	a.transports.traceMessage(f, m, false, err)
 	if f.Transport == UDP {
-		f.source, f.Addr = f.Addr, a.cfg.findResponseAddr(f.Addr, m)
+		f.source, f.Addr = f.Addr, a.findResponseAddr(f.Addr, m)
 	}
 	if fault, ok := errors.AsType[*sipmsg.Error](err); ok {
 		if fault.Status == 513 {
@@ -258,7 +261,7 @@ func (a *Agent) dispatchRequest(tx *serverTx) {
 }
 
 func respondToOptions(tx *serverTx) {
-	tx.respond(200, tx.agent.newContact(tx.flow, &DialogState{}), tx.agent.cfg.newAllow(tx.flow.Peer),
+	tx.respond(200, tx.agent.newContact(tx.flow, &DialogState{}), tx.agent.cfg.newAllow(tx.flow.Peer, tx.agent.isPhoneFlow(tx.flow.findSender())),
 		newField("Supported", supportedExtensions), newField("Accept", sdpType))
 }
 

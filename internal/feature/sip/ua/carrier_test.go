@@ -82,8 +82,10 @@ func TestResponseAddress(t *testing.T) {
 	} {
 		m, _ := sipmsg.Parse([]byte("OPTIONS sip:a SIP/2.0\r\nVia: SIP/2.0/UDP " + via + "\r\n\r\n"))
 		for i, rule := range []ResponsePort{SourcePort, ViaPort, ViaPortIfDirect} {
-			cfg := Config{Profile: func(netip.Addr) Profile { return Profile{ResponsePort: rule} }}
-			if got := cfg.findResponseAddr(source, m); got != netip.AddrPortFrom(source.Addr(), want[i]) {
+			a := &Agent{guard: new(Guard), cfg: Config{
+				Profile: func(netip.Addr) Profile { return Profile{ResponsePort: rule} }, IsAccount: func(string) bool { return false },
+			}}
+			if got := a.findResponseAddr(source, m); got != netip.AddrPortFrom(source.Addr(), want[i]) {
 				t.Errorf("Via %s, rule %d: %s", via, rule, got)
 			}
 		}

@@ -44,6 +44,9 @@ type Config struct {
 	Trusted func(netip.Addr) bool
 	// Accounts looks up a registrar account by user name. If it is nil, REGISTER gets 405.
 	Accounts AccountLookup
+	// IsAccount reports whether a user name is one of Accounts. Its phone is then treated as any other
+	// even at a trusted address, which it may share with a trunk. It must not block.
+	IsAccount func(username string) bool
 	// TrunkAccounts, if set, is asked before Accounts, for user names that are valid only for some peers.
 	TrunkAccounts func(username string, peer Peer) (Account, bool)
 	// ShortBindings grants registrations for about a minute, so that a phone soon finds another agent

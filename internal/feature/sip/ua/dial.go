@@ -155,7 +155,7 @@ func (a *Agent) prepareDial(ctx context.Context, opts DialOptions) (state Dialog
 	}
 	if b := opts.Binding; b != nil {
 		state.Peer, state.Transport, state.Secure = b.Peer.Addr, b.Peer.Transport, b.Peer.Transport == TLS
-		state.SIPS, state.ListenPort, state.LocalAddr = state.SIPS && state.Secure, target.Port, b.Peer.Local
+		state.SIPS, state.ListenPort, state.LocalAddr, state.Phone = state.SIPS && state.Secure, target.Port, b.Peer.Local, true
 		return state, a.findDestinations(ctx, &state, flow{Peer: b.Peer, stream: b.stream}), nil
 	}
 	if opts.Allow != nil {
@@ -188,7 +188,7 @@ func (d *dialer) buildInvite(f flow) (*sipmsg.Message, error) {
 	c.dialog.setFlow(f)
 	c.dialog.update(func(s *DialogState) { s.Secure, s.LocalCSeq = f.Transport == TLS, max(s.LocalCSeq, earlyCSeq) })
 	req := d.initial.newRequest("INVITE", c.dialog.nextCSeq())
-	req.Fields = append(req.Fields, c.agent.newContact(f, &d.initial), c.agent.cfg.newAllow(f.Peer), newField("Supported", supportedExtensions))
+	req.Fields = append(req.Fields, c.agent.newContact(f, &d.initial), c.agent.cfg.newAllow(f.Peer, d.initial.Phone), newField("Supported", supportedExtensions))
 	c.timer.addToRequest(req)
 	addHeaders(req, d.opts.Headers)
 	req.SetBody(sdpType, d.offer)

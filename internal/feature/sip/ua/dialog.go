@@ -37,6 +37,7 @@ type DialogState struct {
 	Secure     bool   `json:"secure,omitempty"`    // every request must use TLS
 	SIPS       bool   `json:"sips,omitempty"`      // Contact must be a sips URI
 	Outgoing   bool   `json:"outgoing,omitempty"`
+	Phone      bool   `json:"phone,omitempty"` // the peer is an account, so it is not trusted at any address
 
 	AllowsUpdate bool   `json:"allowsUpdate,omitempty"`
 	UserAgent    string `json:"userAgent,omitempty"`
@@ -131,7 +132,7 @@ func (a *Agent) findDestinations(ctx context.Context, s *DialogState, f flow) []
 	}
 	fallback.local = s.LocalAddr
 	var destinations []destination
-	if _, err := parseSIPURI(hop.String()); err == nil && a.cfg.Trusted(peer) {
+	if _, err := parseSIPURI(hop.String()); err == nil && !s.Phone && a.cfg.Trusted(peer) {
 		destinations, _ = a.locator.locate(ctx, waitBriefly, hop)
 	}
 	destinations = slices.DeleteFunc(destinations, func(d destination) bool { return !isReachableVia(d.addr.Addr(), peer) })

@@ -3,7 +3,9 @@ package ua
 import (
 	"cmp"
 	"log/slog"
+	"maps"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -254,6 +256,16 @@ func (g *Guard) retainPhone(peer Peer, user string) (release func()) {
 			s.connections.registered -= connections
 		}
 	}
+}
+
+// listRegisteredUsers returns the users that have a binding over a flow.
+func (g *Guard) listRegisteredUsers(peer Peer) []string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if p := g.phones[phoneKey{peer.Transport, peer.Addr}]; p != nil {
+		return slices.Collect(maps.Keys(p.bindings))
+	}
+	return nil
 }
 
 // countUsers returns the number of calls and bindings of a source.

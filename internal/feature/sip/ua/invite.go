@@ -45,6 +45,7 @@ type Invite struct {
 	session sessionTerms
 	rseq    atomic.Int64
 	ringing bool
+	isPhone bool // an account has authenticated
 	pracked chan struct{}
 }
 
@@ -155,12 +156,38 @@ func (inv *Invite) HasCredentials() bool {
 	return inv.tx.agent.verifier.findCredentials(inv.tx.req) != nil
 }
 
+// IsFromRegisteredPhone reports whether the INVITE appears to come from a contact that an account has
+// registered. It is a reason for a challenge, and no proof.
+//
+// If From names the account, either the flow or the host and port in Contact must be those of the
+// binding: a NAT may have changed the first, and a phone may have rewritten the second. Otherwise
+// both must be, because a PBX or a proxy may send other calls over the flow of a registration, and so
+// must the user in Contact, unless the caller withholds its identity.
+func (inv *Invite) IsFromRegisteredPhone() bool {
+	a := inv.tx.agent
+	target, _ := parseContact(inv.tx.req)
+	contact, _ := sipmsg.ParseURI(target)
+	hasContact := func(user string, anyUser bool) bool {
+		return a.cfg.IsAccount(user) && slices.ContainsFunc(a.Bindings(user), func(b Binding) bool {
+			registered, _ := sipmsg.ParseURI(b.Contact)
+			return strings.EqualFold(registered.Host, contact.Host) && findPort(registered) == findPort(contact) &&
+				(anyUser || registered.User() == contact.User())
+		})
+	}
+	return hasContact(inv.From.User, true) || slices.ContainsFunc(a.guard.listRegisteredUsers(inv.tx.flow.findSender()), func(user string) bool {
+		return user == inv.From.User && a.cfg.IsAccount(user) || hasContact(user, strings.EqualFold(inv.From.User, "anonymous"))
+	})
+}
+
+func findPort(uri sipmsg.URI) uint16 { return cmp.Or(uri.Port, defaultPort(uriTransport(uri))) }
+
 // Authenticate verifies the INVITE's digest credentials. If ok is false, it has sent the final
 // response (a challenge, or 403 with a penalty) and the handler should return.
 func (inv *Invite) Authenticate(lookup AccountLookup) (username string, ok bool) {
 	if username, ok = inv.tx.agent.verifier.authenticate(inv.ctx, inv.tx, lookup); !ok {
 		inv.unclaim()
 	}
+	inv.isPhone = ok && inv.tx.agent.cfg.IsAccount(username)
 	return username, ok
 }
 
@@ -278,7 +305,7 @@ func (inv *Invite) prepareAnswer(sdp []byte) (*sipmsg.Message, DialogState) {
 	state := DialogState{
 		CallID: m.CallID, Local: res.Get("To"), Remote: m.Get("From"), RemoteCSeq: m.CSeq,
 		RemoteTarget: m.From.URI.String(), RouteSet: m.List("Record-Route"),
-		Secure: tx.flow.Transport == TLS, SIPS: inv.usesSIPS(),
+		Secure: tx.flow.Transport == TLS, SIPS: inv.usesSIPS(), Phone: inv.isPhone,
 	}
 	state.refreshTarget(m)
 	state.ListenPort = state.nextHop().Port
@@ -303,7 +330,7 @@ func (inv *Invite) usesSIPS() bool {
 func (inv *Invite) newDialogResponse(status int) *sipmsg.Message {
 	tx := inv.tx
 	res := tx.newResponse(status, tx.agent.newContact(tx.flow, &DialogState{SIPS: inv.usesSIPS()}),
-		tx.agent.cfg.newAllow(inv.Peer), newField("Supported", supportedExtensions))
+		tx.agent.cfg.newAllow(inv.Peer, inv.isPhone), newField("Supported", supportedExtensions))
 	copyFields(res, tx.req, "Record-Route")
 	return res
 }

@@ -87,7 +87,7 @@ func (o *offerAnswer) complete() { notify(o.idle) }
 // newRefreshResponse returns the 200 response to a re-INVITE or an UPDATE, without a body.
 func (d *dialog) newRefreshResponse(tx *serverTx) *sipmsg.Message {
 	state, _ := d.snapshot()
-	return tx.newResponse(200, d.agent.newContact(tx.flow, &state), d.agent.cfg.newAllow(tx.flow.Peer), newField("Supported", "timer, replaces"))
+	return tx.newResponse(200, d.agent.newContact(tx.flow, &state), d.agent.cfg.newAllow(tx.flow.Peer, state.Phone), newField("Supported", "timer, replaces"))
 }
 
 // handleRefresh answers a re-INVITE or an UPDATE.
@@ -204,7 +204,7 @@ func (o *offerAnswer) exchangeOffer(describe func([]byte) ([]byte, error)) error
 	ctx, cancel := context.WithTimeout(c.agent.ctx, 2*sip.Timer_B)
 	defer cancel()
 	out, err := c.dialog.send(ctx, "INVITE", func(req *sipmsg.Message) {
-		req.Fields = append(req.Fields, c.agent.cfg.newAllow(c.Peer()), newField("Supported", "timer, replaces"))
+		req.Fields = append(req.Fields, c.agent.cfg.newAllow(c.Peer(), c.State().Phone), newField("Supported", "timer, replaces"))
 		c.timer.addToRequest(req)
 		req.SetBody(sdpType, offer)
 	})

@@ -46,7 +46,7 @@ func (opts *PingOptions) send(ctx context.Context, a *Agent) (Peer, error) {
 		state.Local = "<" + from.String() + ">;tag=" + tag
 		state.LocalCSeq++
 		req := state.newRequest("OPTIONS", state.LocalCSeq)
-		req.Fields = append(req.Fields, a.newContact(f, &state), a.cfg.newAllow(f.Peer), newField("Accept", sdpType))
+		req.Fields = append(req.Fields, a.newContact(f, &state), a.cfg.newAllow(f.Peer, false), newField("Accept", sdpType))
 		addHeaders(req, opts.Headers)
 		return req, nil
 	}}.run(ctx, a)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
@@ -30,16 +31,25 @@ const (
 )
 
 // findResponseAddr returns where the responses to a datagram go.
-func (cfg *Config) findResponseAddr(source netip.AddrPort, m *sipmsg.Message) netip.AddrPort {
+func (a *Agent) findResponseAddr(source netip.AddrPort, m *sipmsg.Message) netip.AddrPort {
 	port := cmp.Or(m.Via.Port, defaultPort(UDP))
 	if _, rport := m.Via.Params.Lookup("rport"); rport || m.Status != 0 || m.Via.Host == "" || port == source.Port() {
 		return source
 	}
-	sentBy, _ := netip.ParseAddr(m.Via.Host)
-	if rule := cfg.Profile(source.Addr()).ResponsePort; rule == ViaPort || rule == ViaPortIfDirect && sentBy == source.Addr() {
+	rule := a.cfg.Profile(source.Addr()).ResponsePort
+	// Behind the NAT of a trunk, the port in a phone's Via is closed or is the trunk's.
+	if rule == ViaPort && (a.cfg.IsAccount(m.From.URI.User()) || a.isPhoneFlow(Peer{Transport: UDP, Addr: source})) {
+		rule = ViaPortIfDirect
+	}
+	if sentBy, _ := netip.ParseAddr(m.Via.Host); rule == ViaPort || rule == ViaPortIfDirect && sentBy == source.Addr() {
 		return netip.AddrPortFrom(source.Addr(), port)
 	}
 	return source
+}
+
+// isPhoneFlow reports whether an account has registered from a sender's transport, address and port.
+func (a *Agent) isPhoneFlow(sender Peer) bool {
+	return slices.ContainsFunc(a.guard.listRegisteredUsers(sender), a.cfg.IsAccount)
 }
 
 // bindAccounts returns the lookup of the user names that a peer may register.
@@ -54,9 +64,9 @@ func (cfg *Config) bindAccounts(peer Peer) AccountLookup {
 	}
 }
 
-// newAllow returns the Allow header for a peer.
-func (cfg *Config) newAllow(peer Peer) sipmsg.Field {
-	if cfg.Profile(peer.Addr.Addr()).OmitRefer {
+// newAllow returns the Allow header for a peer. The profile of its address does not apply to a phone.
+func (cfg *Config) newAllow(peer Peer, isPhone bool) sipmsg.Field {
+	if !isPhone && cfg.Profile(peer.Addr.Addr()).OmitRefer {
 		return newField("Allow", strings.Replace(allowedMethods, ", REFER", "", 1))
 	}
 	return newField("Allow", allowedMethods)

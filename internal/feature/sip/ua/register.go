@@ -165,7 +165,7 @@ func (r *registration) send(ctx context.Context, expires time.Duration) (outcome
 		req := r.state.newRequest("REGISTER", r.state.LocalCSeq)
 		req.Add("Contact", "<"+r.contact.String()+">")
 		req.Add("Expires", formatSeconds(expires))
-		req.Fields = append(req.Fields, r.agent.cfg.newAllow(f.Peer))
+		req.Fields = append(req.Fields, r.agent.cfg.newAllow(f.Peer, false))
 		addHeaders(req, r.opts.Headers)
 		return req, nil
 	}}.run(ctx, r.agent)
