@@ -39,6 +39,7 @@ func (c *ctlCommand) ProvideClient(env cli.Environment) *ctl.Client {
 	client.CheckData = func(cfg config.Config, dir string) error {
 		return appliance.CheckData(context.Background(), env.Edition, cfg, dir)
 	}
+	client.Migrate = migrate
 	return client
 }
 

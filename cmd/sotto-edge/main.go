@@ -28,6 +28,7 @@ type commands struct {
 	Doctor  doctorCommand          `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
 	Ctl     ctlCommand             `cmd:"" help:"Manage a running server: meetings, TURN, the cluster and logs."`
 	Config  cli.ConfigCommand      `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
+	Migrate migrateCommand         `cmd:"" help:"Move the database of a stopped server from SQLite to the PostgreSQL database in its configuration."`
 	Version cli.VersionCommand     `cmd:"" help:"Print the version and the revision. The same as --version."`
 }
 

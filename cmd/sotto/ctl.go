@@ -1,6 +1,9 @@
 package main
 
 import (
+	"context"
+	"io"
+
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/clusterctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/identityctl"
@@ -9,6 +12,8 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/operationsctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/sipctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/turnctl"
+	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -42,7 +47,11 @@ type ctlCommand struct {
 
 // ProvideClient gives kong the argument of the commands of the admin API.
 func (c *ctlCommand) ProvideClient(env environment) *ctl.Client {
-	return c.NewClient(env, c.Flags)
+	client := c.NewClient(env, c.Flags)
+	client.Migrate = func(ctx context.Context, cfg config.Config, dir string, out io.Writer) error {
+		return service.Migrate(ctx, cfg, dir, version, out)
+	}
+	return client
 }
 
 // ProvideRepair gives kong the argument of `site promote`.

@@ -5,6 +5,7 @@ package ctl
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -41,6 +42,8 @@ type Client struct {
 	Locate func() (config.Config, string, error)
 	// CheckData, if not nil, returns an error if this program cannot serve the data directory or its database.
 	CheckData func(cfg config.Config, dir string) error
+	// Migrate moves the SQLite databases of a stopped appliance to PostgreSQL.
+	Migrate func(ctx context.Context, cfg config.Config, dir string, out io.Writer) error
 }
 
 // Call sends one request to the admin API and prints the response.

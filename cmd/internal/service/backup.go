@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/dbmove"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
@@ -41,7 +42,7 @@ func DescribeNode(cfg config.Config, configFile, dir, version string) backups.No
 
 // Migrate moves the SQLite databases of an appliance to the PostgreSQL databases of its configuration.
 func Migrate(ctx context.Context, cfg config.Config, dir, version string, out io.Writer) error {
-	return backups.Migrate(ctx, CoreTarget(config.Config{}, dir), cfg.Store.Database, Describe(cfg, dir), version, out)
+	return dbmove.Migrate(ctx, dir, dbmove.Destination{URL: cfg.Store.Database, Domains: CoreStore(dir, cfg).Domains}, Describe(cfg, dir), version, out)
 }
 
 type blobStore struct{ live blobs.Store }

@@ -158,6 +158,9 @@ func (p *process) serve(ctx context.Context) (err error) {
 		return err
 	}
 	marker := service.SIPData(p.Dir, p.settings.Database).LossMarker()
+	if !p.separate { // `sotto migrate` moves only the database of a child
+		marker.SQLite = service.SIPData(p.Dir, "").Store().Database
+	}
 	database, err := p.openStore(ctx, marker)
 	if errors.Is(err, context.Canceled) {
 		return nil

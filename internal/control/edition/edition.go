@@ -27,7 +27,8 @@ func (e Edition) RenameCommands(message string) string {
 	switch e {
 	case Edge:
 		pairs = []string{
-			"`sotto serve", "`sotto-edge serve", "`sotto doctor", "`sotto-edge doctor",
+			"`sotto serve", "`sotto-edge serve", "`sotto doctor", "`sotto-edge doctor", "`sotto migrate", "`sotto-edge migrate",
+			"run `sotto setup databases`, or ", "",
 			"run `sotto setup kernel-forwarding on`, set core.kernelForwarding in the Helm chart, or ", "",
 			" (in the image, with the entry point sotto-with-ebpf)", "",
 		}

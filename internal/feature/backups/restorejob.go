@@ -16,6 +16,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/internal/control/dbmove"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/kms/restoremark"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -170,7 +171,7 @@ func (j *restoreJob) addRemedy(err error) error {
 func (j *restoreJob) checkVacant(ctx context.Context) error {
 	var files []string
 	if database := j.target.Store.Database; store.Remote(database) {
-		if err := checkEmptyDatabase(ctx, j.target.Store); errors.Is(err, errDatabaseNotEmpty) {
+		if err := dbmove.CheckEmpty(ctx, j.target.Store); errors.Is(err, dbmove.ErrNotEmpty) {
 			return fmt.Errorf("restore: %s: %w\nNo data was restored. To keep a database that was not lost, restore only the lost part: "+
 				"`sotto kms restore`, `sotto identity restore`, `sotto sip restore`, or `sotto restore` with the appliance's file in --from", j.target.kind().Title(), err)
 		} else if err != nil {

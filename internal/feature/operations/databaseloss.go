@@ -33,9 +33,10 @@ func (m DatabaseMarkers) getRestoredFile() string {
 }
 
 // OpenStore opens the appliance's database. It replaces a lost SQLite file, and records that. It refuses
-// an emptied PostgreSQL database, whose replacement the other nodes would back up.
+// an emptied PostgreSQL database, whose replacement the other nodes would back up, and a new one beside
+// an SQLite file, without whose rules the links of protected rooms would admit anyone.
 func (m DatabaseMarkers) OpenStore(ctx context.Context, cfg store.Config, deferral *store.Deferral, repair func(*store.Tx) error) (*store.Store, error) {
-	marker := lossmarker.Marker{Dir: m.DataDir, Store: cfg, Deferral: deferral}
+	marker := lossmarker.Marker{Dir: m.DataDir, Store: cfg, SQLite: datadir.CoreDatabase(m.DataDir), Deferral: deferral}
 	err := deferral.Do(ctx, marker.Check)
 	if errors.Is(err, lossmarker.ErrLost) && !store.Remote(cfg.Database) {
 		err = atomicfile.Put(m.getLostFile(), nil, 0o600)
@@ -70,7 +71,7 @@ func (m DatabaseMarkers) isMissing() bool {
 	return m.Store.Database == "" && marker.IsFileLost()
 }
 
-// checkLoss returns the fault of a lost SQLite database, or nil.
+// checkLoss returns the fault of an SQLite database that is lost or was left behind, or nil.
 func (m DatabaseMarkers) checkLoss() *health.Fault {
 	fault := &health.Fault{Kind: health.DatabaseLost, Subject: "database"}
 	switch file := datadir.CoreDatabase(m.DataDir); {
@@ -79,6 +80,10 @@ func (m DatabaseMarkers) checkLoss() *health.Fault {
 		fault.Remedy = restoreRemedy + ", or accept the loss by deleting " + m.getLostFile()
 	case m.isMissing():
 		fault.Found, fault.Remedy = file+" is missing or empty, so the next start creates an empty database", restoreRemedy
+	case m.Store.Database != "" && datadir.HasOwnCoreDatabase(m.DataDir):
+		fault.Found = file + " was never moved to PostgreSQL, so the links of its rooms work without their rules"
+		fault.Remedy = "to use its data instead of PostgreSQL's, stop all nodes, give them an empty database and run `sotto migrate` here; " +
+			"otherwise close or protect those rooms again, and delete the file"
 	default:
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
@@ -66,6 +67,7 @@ func listFaults(cfg *Config, now time.Time) []health.Fault {
 		})
 	}
 	if fault := (DatabaseMarkers{cfg.Settings.Store, cfg.DataDir}).checkLoss(); fault != nil {
+		fault.Remedy = strings.ReplaceAll(fault.Remedy, "`sotto migrate`", "`"+cfg.Program+" migrate`")
 		faults = append(faults, *fault)
 	}
 	if _, fault := checkDataDisks(cfg.DataDir); fault != nil {

@@ -4,6 +4,8 @@ package datadir
 
 import (
 	"cmp"
+	"io/fs"
+	"os"
 	"path/filepath"
 )
 
@@ -59,6 +61,19 @@ func BackupRequest(data string) string { return filepath.Join(data, "backup-requ
 
 // MigratedSuffix is appended to the name of an SQLite database after its move to PostgreSQL.
 const MigratedSuffix = ".migrated"
+
+// BeforeJoinPrefix begins the name of a directory with the secrets that joining a cluster has replaced.
+const BeforeJoinPrefix = "before-join-"
+
+// HasOwnCoreDatabase reports whether the appliance's SQLite database exists and belongs to its seed. After
+// a join has replaced the seed, no link leads to the rooms in that file.
+func HasOwnCoreDatabase(data string) bool {
+	if info, err := os.Stat(CoreDatabase(data)); err != nil || info.Size() == 0 {
+		return false
+	}
+	replaced, _ := fs.Glob(os.DirFS(data), Seed(BeforeJoinPrefix+"*")) // the pattern is valid
+	return len(replaced) == 0
+}
 
 // ACME returns the directory of the ACME account and its certificates.
 func ACME(data string) string { return filepath.Join(TLS(data), "acme") }

@@ -23,6 +23,9 @@ var ErrLost = errors.New("database lost")
 type Marker struct {
 	Dir   string
 	Store store.Config
+	// SQLite is the file that the process uses without PostgreSQL. If it is set, [Marker.Check] refuses a
+	// new PostgreSQL database until that file has been moved there.
+	SQLite string
 	// Deferral, from [Marker.Defer], takes the steps of Open and OpenStore. It may be nil.
 	Deferral *store.Deferral
 	// Running is the process's open store, which saves Check a connection. It may be nil.
@@ -40,8 +43,10 @@ func (m Marker) locate(postgres bool) string {
 
 func (m Marker) usesPostgres() bool { return store.Remote(m.Store.Database) }
 
-func (m Marker) exists() bool {
-	_, err := os.Lstat(m.locate(m.usesPostgres()))
+func (m Marker) exists() bool { return fileExists(m.locate(m.usesPostgres())) }
+
+func fileExists(file string) bool {
+	_, err := os.Lstat(file)
 	return err == nil
 }
 
@@ -105,7 +110,8 @@ func (m Marker) IsFileLost() bool {
 }
 
 // Check returns an error that wraps [ErrLost] if a marked database is missing, has no tables, or was created
-// again by another node. It creates nothing, so that a restore finds the database empty.
+// again by another node, or if SQLite has yet to be moved. It creates nothing, so that a restore
+// finds the database empty.
 func (m Marker) Check(ctx context.Context) error {
 	if err := m.Probe(ctx); err != nil || m.usesPostgres() || !m.exists() {
 		return err
@@ -128,6 +134,8 @@ func (m Marker) Probe(ctx context.Context) error {
 		return m.newLostFileError()
 	case m.usesPostgres() && m.exists():
 		return m.checkPostgres(ctx)
+	case m.usesPostgres():
+		return m.checkMigrated(ctx)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
 	"time"
 
@@ -104,6 +105,22 @@ func (m Marker) checkPostgres(ctx context.Context) error {
 		return newLossError("another node has replaced the PostgreSQL database with an empty one: put the original back", m.locate(true))
 	}
 	return nil
+}
+
+// checkMigrated refuses the first start on PostgreSQL beside an SQLite database. A database with tables is
+// new too if the last start was on SQLite. Only a version that keeps the position proves that, because
+// earlier ones leave the marker of SQLite in place.
+func (m Marker) checkMigrated(ctx context.Context) error {
+	if info, err := os.Stat(m.SQLite); err != nil || info.Size() == 0 {
+		return nil
+	}
+	if !fileExists(m.locate(false)) || !fileExists(m.locatePosition()) {
+		if _, empty, err := m.inspectPostgres(ctx); err != nil || !empty {
+			return err
+		}
+	}
+	return fmt.Errorf("%w: %s was never moved to PostgreSQL: stop this node and run `sotto migrate`, which needs an empty database; "+
+		"to start without its data, delete that file", ErrLost, m.SQLite)
 }
 
 // dateEmptyDatabase writes creationRow before the process's tables, so that another node finds the database

@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // restartTimeout limits the wait for a node that restarts its components.
@@ -24,7 +25,7 @@ const restartTimeout = time.Minute
 // Cluster is `sotto ctl cluster`.
 type Cluster struct {
 	Status    clusterStatus    `cmd:"" default:"1" help:"Show the nodes, whether meetings would survive the loss of one, and each single point of failure."`
-	Init      clusterInit      `cmd:"" help:"Create a cluster with this node as its first member. The node may be stopped or running."`
+	Init      clusterInit      `cmd:"" help:"Create a cluster with this node as its first member. Stop the node first if its data is still in SQLite, which is then moved to store.database."`
 	Token     clusterToken     `cmd:"" help:"Print a single-use token that admits one node. This node must be running when it is used."`
 	Join      clusterJoin      `cmd:"" help:"Join a cluster and copy its secrets. The node may be stopped or running."`
 	Leave     clusterLeave     `cmd:"" help:"Leave the cluster for good. A running node stops, unless it is the last one."`
@@ -58,7 +59,7 @@ func (i clusterInit) Run(c *ctl.Client) error {
 		invite = "run `sotto ctl cluster token` here and `sotto ctl cluster join` there"
 	}
 	return membershipCommand{
-		path: "/cluster" + forceQuery(i.Force), whileStopped: member.Setup.Init, becomesMember: true,
+		path: "/cluster" + forceQuery(i.Force), whileStopped: member.Setup.Init, becomesMember: true, keepsData: true,
 		summary: "Node %s created cluster %s. To add a node, " + invite + ".",
 	}.run(c)
 }
@@ -135,6 +136,7 @@ type membershipCommand struct {
 	body          any
 	whileStopped  func(member.Setup) (admin.MembershipChange, error)
 	becomesMember bool
+	keepsData     bool   // the cluster gets the node's data, because it gets its seed
 	summary       string // a format for the node name and the cluster ID
 }
 
@@ -154,6 +156,11 @@ func (m membershipCommand) run(c *ctl.Client) error {
 			}
 		}
 		setup := member.Setup{Config: cfg, DataDir: dir}
+		if m.keepsData && setup.MustMigrate() {
+			if err := migrateData(c, setup); err != nil {
+				return err
+			}
+		}
 		err = setup.WhileStopped(func() (err error) {
 			change, err = m.whileStopped(setup)
 			return err
@@ -186,6 +193,16 @@ func (m membershipCommand) run(c *ctl.Client) error {
 		return waitForMembership(c)
 	}
 	return err
+}
+
+func migrateData(c *ctl.Client, s member.Setup) error {
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	out := c.Stdout
+	if c.JSON {
+		out = io.Discard
+	}
+	return c.Migrate(ctx, s.Config, s.DataDir, out)
 }
 
 func (m membershipCommand) callNode(c *ctl.Client) (change admin.MembershipChange, err error) {

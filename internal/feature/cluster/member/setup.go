@@ -57,6 +57,12 @@ func (s Setup) WhileStopped(work func() error) error {
 	})
 }
 
+// MustMigrate reports whether a node that could create a cluster still has its data in SQLite.
+func (s Setup) MustMigrate() bool {
+	return s.Config.Store.Database != "" && !s.Config.Cluster.WitnessOnly && !pki.Exists(datadir.Cluster(s.DataDir)) &&
+		datadir.HasOwnCoreDatabase(s.DataDir)
+}
+
 // Init creates a cluster with this node as its only member.
 func (s Setup) Init() (change admin.MembershipChange, err error) {
 	if s.Config.Cluster.WitnessOnly {
@@ -287,7 +293,7 @@ func (s Setup) installSecrets(secrets map[string]string) (notes []string, err er
 			continue
 		case err == nil:
 			if copies == "" {
-				if copies, err = os.MkdirTemp(s.DataDir, "before-join-"); err != nil {
+				if copies, err = os.MkdirTemp(s.DataDir, datadir.BeforeJoinPrefix); err != nil {
 					return nil, err
 				}
 			}

@@ -1,4 +1,5 @@
-package backups
+// Package dbmove moves the SQLite databases of an appliance and its services to PostgreSQL.
+package dbmove
 
 import (
 	"context"
@@ -23,26 +24,43 @@ import (
 
 // migration is the move of one SQLite database to PostgreSQL.
 type migration struct {
-	from Target
-	key  string // configuration key of the destination
-	url  string
+	name, dir string
+	from      store.Config
+	key       string // configuration key of the destination
+	url       string
+}
+
+// isService reports whether the directory belongs to a service, which may run as its own user.
+func (m migration) isService() bool { return m.name != supervisor.Core }
+
+// asOwner runs work with no more privileges than the owner of a service's directory has.
+func (m migration) asOwner(work func() error) error {
+	if !m.isService() {
+		return work()
+	}
+	return supervisor.AsOwner(m.dir, work)
+}
+
+// Destination is the appliance's PostgreSQL database.
+type Destination struct {
+	URL     string // empty: the appliance stays on SQLite
+	Domains []*store.Domain
 }
 
 // Migrate moves the SQLite databases of a stopped appliance and its child services to the PostgreSQL
 // databases that the configuration names. It checks all destinations first, compares every row, and
-// renames each file afterwards, so it can be repeated after a failure.
-func Migrate(ctx context.Context, core Target, database string, services supervisor.Descriptors, version string, out io.Writer) (err error) {
-	dir := core.Dir
-	all := []migration{{core, "store.database", database}}
+// renames each file afterwards, so it can be repeated after a failure. core is the appliance's destination.
+func Migrate(ctx context.Context, dir string, core Destination, services supervisor.Descriptors, version string, out io.Writer) (err error) {
+	all := []migration{{supervisor.Core, dir, store.Config{Database: datadir.CoreDatabase(dir), Domains: core.Domains}, "store.database", core.URL}}
 	for _, d := range services {
 		if d.Data.HasDatabase() && (d.Configured || !d.Data.Optional || d.Data.Database != "") {
 			sqlite := *d.Data
 			sqlite.Database = ""
-			all = append(all, migration{TargetOf(&sqlite), d.Name + ".database", d.Data.Database})
+			all = append(all, migration{sqlite.Name, sqlite.Dir, sqlite.Store(), d.Name + ".database", d.Data.Database})
 		}
 	}
 	if !slices.ContainsFunc(all, func(m migration) bool { return m.url != "" }) {
-		return errors.New("migrate: no destination: set store.database, kms.database and identity.database, and pass the file with -config")
+		return errors.New("migrate: no destination: set store.database and the database of each service, and pass the file with -config")
 	}
 	if datadir.Detect(dir) != datadir.KindCore {
 		return fmt.Errorf("migrate: %s is not the data directory of an appliance", dir)
@@ -54,36 +72,39 @@ func Migrate(ctx context.Context, core Target, database string, services supervi
 	defer func() { err = errors.Join(err, lock.Release()) }()
 	var due []migration
 	for _, m := range all {
-		switch _, err := os.Lstat(m.from.Store.Database); {
+		switch _, err := os.Lstat(m.from.Database); {
 		case errors.Is(err, fs.ErrNotExist):
-			fmt.Fprintf(out, "%s: no SQLite database to move\n", m.from.Name)
+			fmt.Fprintf(out, "%s: no SQLite database to move\n", m.name)
 		case err != nil:
 			return fmt.Errorf("migrate: %w", err)
 		case m.url == "":
-			fmt.Fprintf(out, "%s: stays on SQLite, because %s is not set\n", m.from.Name, m.key)
+			fmt.Fprintf(out, "%s: stays on SQLite, because %s is not set\n", m.name, m.key)
 		default:
-			if err := m.from.asOwner(func() error { return checkEmptyDatabase(ctx, m.destination()) }); err != nil {
+			if err := m.asOwner(func() error { return CheckEmpty(ctx, m.destination()) }); errors.Is(err, ErrNotEmpty) {
+				return fmt.Errorf("migrate: %s: %w; to keep its data instead, delete %s", m.key, err, m.from.Database)
+			} else if err != nil {
 				return fmt.Errorf("migrate: %s: %w", m.key, err)
 			}
 			due = append(due, m)
 		}
 	}
 	for _, m := range due {
-		if err := m.from.asOwner(func() error { return m.run(ctx, version, out) }); err != nil {
-			return fmt.Errorf("migrate: %s: %w; %s is still in place: recreate the PostgreSQL database and run the command again", m.key, err, m.from.Store.Database)
+		if err := m.asOwner(func() error { return m.run(ctx, version, out) }); err != nil {
+			return fmt.Errorf("migrate: %s: %w; %s is still in place: recreate the PostgreSQL database and run the command again", m.key, err, m.from.Database)
 		}
 	}
 	return nil
 }
 
 func (m migration) destination() store.Config {
-	return store.Config{Database: m.url, Domains: m.from.Store.Domains}
+	return store.Config{Database: m.url, Domains: m.from.Domains}
 }
 
-var errDatabaseNotEmpty = errors.New("the database is not empty, perhaps because a node has already started with it: recreate it, or name another")
+// ErrNotEmpty is the error of [CheckEmpty].
+var ErrNotEmpty = errors.New("the database is not empty, perhaps because a node has already started with it: recreate it, or name another")
 
-// checkEmptyDatabase returns an error if a PostgreSQL database has tables of Sotto.
-func checkEmptyDatabase(ctx context.Context, cfg store.Config) (err error) {
+// CheckEmpty returns an error if a PostgreSQL database has tables of Sotto.
+func CheckEmpty(ctx context.Context, cfg store.Config) (err error) {
 	db, err := store.Inspect(ctx, cfg)
 	if err != nil {
 		return err
@@ -91,14 +112,14 @@ func checkEmptyDatabase(ctx context.Context, cfg store.Config) (err error) {
 	defer func() { err = errors.Join(err, db.Close()) }()
 	domains, err := db.PostgresDomains(ctx)
 	if err == nil && len(domains) > 0 {
-		err = errDatabaseNotEmpty
+		err = ErrNotEmpty
 	}
 	return err
 }
 
 func (m migration) run(ctx context.Context, version string, out io.Writer) (err error) {
-	if m.from.ownUser { // the service may be running separately
-		lock, err := dirlock.Lock(m.from.Dir)
+	if m.isService() { // the service may be running separately
+		lock, err := dirlock.Lock(m.dir)
 		if err != nil {
 			return err
 		}
@@ -115,7 +136,7 @@ func (m migration) run(ctx context.Context, version string, out io.Writer) (err 
 	if err := snapshot.Load(ctx, m.destination()); err != nil {
 		return err
 	}
-	file := m.from.Store.Database
+	file := m.from.Database
 	for _, part := range []string{"", "-wal", "-shm"} {
 		if err := os.Rename(file+part, file+datadir.MigratedSuffix+part); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -125,7 +146,7 @@ func (m migration) run(ctx context.Context, version string, out io.Writer) (err 
 	for _, table := range snapshot.Manifest.Tables {
 		rows += table.Rows
 	}
-	fmt.Fprintf(out, "%s: moved %d rows to PostgreSQL; the old database is now %s\n", m.from.Name, rows, file+datadir.MigratedSuffix)
+	fmt.Fprintf(out, "%s: moved %d rows to PostgreSQL; the old database is now %s\n", m.name, rows, file+datadir.MigratedSuffix)
 	return atomicfile.Sync(filepath.Dir(file))
 }
 
@@ -139,10 +160,10 @@ func (m migration) takeSnapshot(ctx context.Context, version string) (*backup.Op
 	written := make(chan struct{})
 	go func() {
 		defer close(written)
-		_, err := backup.Write(ctx, writer, backup.Source{Store: m.from.Store, Program: version, Now: time.Now()}, key.Recipient())
+		_, err := backup.Write(ctx, writer, backup.Source{Store: m.from, Program: version, Now: time.Now()}, key.Recipient())
 		writer.CloseWithError(err)
 	}()
-	snapshot, err := backup.Open(reader, m.from.Dir, key)
+	snapshot, err := backup.Open(reader, m.dir, key)
 	_ = reader.Close()
 	<-written
 	return snapshot, err
