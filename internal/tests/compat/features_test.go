@@ -89,11 +89,20 @@ var features = []feature{
 		undate: map[string]string{"core.db": fmt.Sprintf("UPDATE msg_agenda SET starts = %d", time.Date(2099, 1, 15, 0, 30, 0, 0, time.UTC).UnixMicro())},
 	},
 	{name: "library", since: "bf7ea736", write: writeLibrary, check: checkWithClient("check-library")},
+	{name: "owned rooms", since: "d2f72762", write: writeAsNewUser("write-owned-rooms", "olivia@example.org"), check: checkWithClient("check-owned-rooms")},
+	{name: "threads", since: "d2f72762", write: writeAsNewUser("write-followed-thread", "peggy@example.org"), check: checkWithClient("check-followed-thread")},
 }
 
 // listFeatures returns the features that a release has.
 func (r release) listFeatures() []feature {
 	return slices.DeleteFunc(slices.Clone(features), func(f feature) bool { return !r.includes(f.since) })
+}
+
+func writeAsNewUser(action, email string) func(*testing.T, *server) string {
+	return func(t *testing.T, s *server) string {
+		s.runClient(t, "sign-up", email, s.invite(t, email, "member"))
+		return s.runClient(t, action, email)
+	}
 }
 
 func writeWithClient(action string) func(*testing.T, *server) string {

@@ -84,7 +84,10 @@ func TestWriteReleasedData(t *testing.T) {
 		}
 		s = start(fmt.Sprintf("backup.keys = [%q]\nbackup.to = [%q]\n", key.Recipient(), destination))
 		must.WaitFor(t, "a backup of each service", func() bool { return s.hasFinishedBackups(t, r) })
-		must.Succeed(t, s.Stop(), os.RemoveAll(filepath.Join(dir, "backup", "sets.json"))) // it names the destination
+		must.Succeed(t, s.Stop())
+		for _, file := range glob(dir, "backup", "*set*.json") { // they name the destination
+			must.Succeed(t, os.Remove(file))
+		}
 	}
 
 	for _, old := range []string{backupsDir, manualBackup} {
