@@ -341,7 +341,7 @@ func listAdministrativeOperations(r *rig) map[string]string {
 // AD5: every administrative operation is allowed or refused by role, and each change and each refusal
 // for lack of a role leaves an audit record that names the actor.
 func TestAccessMatrix(t *testing.T) {
-	suite.Require(t, suite.Identity)
+	suite.SkipIfShort(t)
 	t.Parallel()
 	methods := listAdministrativeOperations(start(t, newDatabase(t, storetest.SQLite)))
 	for operation := range methods {

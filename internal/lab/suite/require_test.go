@@ -68,6 +68,8 @@ func TestToolNeedsASuiteThatInstallsIt(t *testing.T) {
 	for _, c := range []struct{ selection, tool, want string }{
 		{"", "sh", "run"},
 		{"media", "sh", "run"},
+		{"ci", "sh", "skip: runs in `make test-all`"},
+		{"ci", "go", "run"},
 		{"media", "module", "run"},
 		{"", "module", "fail: only the suites [media] install module"},
 		{"turn", "module", "fail: only the suites [media] install module"},

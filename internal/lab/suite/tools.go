@@ -24,6 +24,7 @@ type tool struct {
 //
 // The test fails if the tool is not listed, or if only suites that are not selected install
 // it, even where it happens to be present: on a new machine, such a test would never run.
+// With SOTTO_SUITE=ci, it is skipped unless `make ci` installs the tool.
 func RequireTool(t testing.TB, name string) string {
 	t.Helper()
 	row, ok := lookUpTool(name)
@@ -37,6 +38,9 @@ func RequireTool(t testing.TB, name string) string {
 			t.Fatalf("only the suites %v install %s: call suite.Require with one of them first", row.suites, name)
 		}
 		remedy += " " + row.suites[0]
+	}
+	if Selected("ci") && !slices.Contains(row.suites, "ci") {
+		t.Skipf("runs in `make test-all`, which installs %s", name)
 	}
 	path, ok := row.findPath(t)
 	if !ok {

@@ -19,9 +19,14 @@ func listChangedFiles(commit string) ([]string, error) {
 	return append(changed, untracked...), err
 }
 
+// listSourceFiles returns the files that git does not ignore.
+func listSourceFiles() ([]string, error) {
+	return listGitFiles("ls-files", "-z", "--cached", "--others", "--exclude-standard")
+}
+
 // hashFiles returns a hash of each file that git does not ignore.
 func hashFiles() (map[string]string, error) {
-	names, err := listGitFiles("ls-files", "-z", "--cached", "--others", "--exclude-standard")
+	names, err := listSourceFiles()
 	hashes := map[string]string{}
 	for _, name := range names {
 		if content, err := os.ReadFile(name); err == nil { // otherwise it is deleted, or a link to a directory

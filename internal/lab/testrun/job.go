@@ -46,6 +46,7 @@ type job struct {
 	tests     []string // if not empty, the only tests to run, each of which must exist
 	race      bool
 	cached    bool   // Go's test cache may answer; it does not see the programs that a test starts
+	copied    bool   // it runs in a treeCopy, so that the cache also answers in another clone
 	artifacts string // the directory for the files of testing.T.ArtifactDir
 }
 

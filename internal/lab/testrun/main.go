@@ -50,7 +50,11 @@ func runCommand(command string) (passed bool, err error) {
 	case "test":
 		stages = planTest()
 	case "ci":
-		stages = planCI()
+		t, err := loadTree()
+		if err != nil {
+			return false, err
+		}
+		stages = planCI(t)
 	case "all":
 		if stages, history, err = prepareAll(); err != nil {
 			return false, err

@@ -38,8 +38,25 @@ func planTest() plan {
 	}
 }
 
+// ciTools, in place of a suite, skips the tests whose tools `make ci` does not install.
+const ciTools = "ci"
+
+// labPackages start the binary.
+var labPackages = []string{"internal/lab", "internal/lab/appliancelab", "internal/lab/messaginglab", "internal/lab/siptest"}
+
 // planCI is `make ci`.
-func planCI() plan {
+func planCI(t *tree) plan {
+	var packages []string
+	var withBinary []job // the cache does not see the binary that they start
+	for _, u := range t.listUnits() {
+		switch {
+		case u.isBrowserFile() || u.isEndToEnd():
+		case slices.ContainsFunc(u.imports, func(name string) bool { return slices.Contains(labPackages, name) }):
+			withBinary = append(withBinary, testPackage(u.name).withSuites(ciTools))
+		default:
+			packages = append(packages, u.name)
+		}
+	}
 	lint := runMake("lint")
 	lint.verbose = true // the report of sizes
 	return plan{
@@ -47,8 +64,10 @@ func planCI() plan {
 		{downloadModules},
 		{runMake("generated")}, // rewrites files that the other jobs read
 		{lint, runMake("web")},
+		{{name: "packages", packages: addDotSlash(packages), flags: []string{"-timeout=30m"}, suites: ciTools, cached: true, copied: true, slots: alone}},
+		withBinary,
 		{
-			{name: "race detector", packages: addDotSlash(racePackages), flags: []string{"-short"}, race: true, cached: true, slots: oneCore},
+			{name: "race detector", packages: addDotSlash(racePackages), flags: []string{"-short"}, race: true, cached: true, copied: true, slots: oneCore},
 			testPackage("internal/tests/compat"),
 		},
 		{
@@ -57,6 +76,9 @@ func planCI() plan {
 			// TURN and its packet filter in eBPF.
 			testPackage("internal/tests/turntest", "TestKernelOfAppliance", "TestGuardOfAppliance", "TestRelayProgram"),
 			testPackage("internal/tests/phonetest", "TestSoftphoneJoinsMeeting", "TestPhoneAtTrunkAddress"),
+			// The access matrix of the admin API; that of the identity API is among the packages.
+			testPackage("internal/tests/messagingtest", "TestAdminAPI"),
+			testPackage("internal/tests/editiontest", "TestFormingAClusterKeepsRoomRules"),
 		},
 		{
 			testBrowserFile("web/e2e/meeting.test.mjs", alone),

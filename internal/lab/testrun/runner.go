@@ -18,6 +18,10 @@ type runner struct {
 	isolated bool
 	journal  *journal // nil if the run cannot be continued
 
+	copyOnce sync.Once
+	copy     *treeCopy // nil until a job needs it
+	copyErr  error
+
 	mu          sync.Mutex
 	results     []result
 	ended, jobs int
@@ -57,6 +61,11 @@ func (r *runner) runPlan(stages plan) bool {
 	}
 	close(done)
 	progress.Wait()
+	if r.copy != nil {
+		if err := r.copy.remove(); err != nil {
+			fmt.Fprintln(r.out, "testrun:", err)
+		}
+	}
 	fmt.Fprintf(r.out, "Total time: %s\n", formatDuration(time.Since(started)))
 	return !r.failed
 }
@@ -129,7 +138,10 @@ func (r *runner) runJob(j job) {
 	}
 	var output bytes.Buffer
 	started := time.Now()
-	err := run(cmd, &output, record)
+	err := r.selectDirectory(j, cmd)
+	if err == nil {
+		err = run(cmd, &output, record)
+	}
 	elapsed := time.Since(started)
 
 	outcome, verdict := pass, "ok  "
@@ -148,6 +160,18 @@ func (r *runner) runJob(j job) {
 	r.failed = r.failed || outcome == fail
 	r.aborted = r.aborted || outcome == fail && j.required
 	fmt.Fprintf(r.out, "%s%s %6s  %s (%d of %d)\n", output.String(), verdict, formatDuration(elapsed), j.name, r.ended, r.jobs)
+}
+
+// selectDirectory copies the checkout for the first job that runs in the copy.
+func (r *runner) selectDirectory(j job, cmd *exec.Cmd) error {
+	if !j.copied {
+		return nil
+	}
+	if r.copyOnce.Do(func() { r.copy, r.copyErr = copyCheckout() }); r.copyErr != nil {
+		return r.copyErr
+	}
+	cmd.Dir, cmd.Env = r.copy.dir, append(cmd.Env, "PWD="+r.copy.dir)
+	return nil
 }
 
 // formatDuration returns minutes:seconds.

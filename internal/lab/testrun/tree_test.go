@@ -134,9 +134,10 @@ func TestSelectionInstallsOnlyItsTools(t *testing.T) {
 // The fixed lists of this package, and suites.mjs, name only what exists.
 func TestListsOfRepository(t *testing.T) {
 	t.Chdir("../../..")
-	browserFiles := must.Get(newTree(os.DirFS("."), nil))(t).units
+	repository := must.Get(newTree(os.DirFS("."), nil))(t)
+	browserFiles := repository.units
 	names := slices.Concat(racePackages, moreRacePackages, toolingPaths, slices.Collect(maps.Keys(browserFiles)))
-	for _, j := range slices.Concat(append(planTest(), planCI()...)...) {
+	for _, j := range slices.Concat(append(planTest(), planCI(repository)...)...) {
 		if j.unit != "" && !strings.HasPrefix(j.unit, "make ") {
 			names = append(names, j.unit)
 		}
