@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,7 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/capability"
 )
 
-// protectionTimeout limits all requests and probes of examineProtections together.
+// protectionTimeout limits the requests to the services, and separately the start of ffmpeg.
 const protectionTimeout = 5 * time.Second
 
 // examineProtections reports the protections of the operating system that can fall back, as the running
@@ -31,9 +32,6 @@ func examineProtections(appliancePID int, dir string, e Examination) (lines []do
 	defer cancel()
 	root := os.DirFS("/")
 	appliance, isVisible := readProcess(root, supervisor.Core, appliancePID)
-	if isVisible {
-		lines = append(examineCapabilities(appliance), examineDecoders(ctx, appliance, e)...)
-	}
 	var services []process
 	for _, d := range e.Services.Enabled() {
 		pid, _ := unixsock.FindListener(ctx, d.LocateStatusSocket(dir)) // the service's own line reports a failure
@@ -41,14 +39,14 @@ func examineProtections(appliancePID int, dir string, e Examination) (lines []do
 			services = append(services, p)
 		}
 	}
-	if isVisible {
-		lines = append(lines, examineUsers(appliance, services)...)
-	}
 	if datadir.IsSeparated(dir) {
 		lines = append(lines, examineSwap(root, services)...)
 	}
 	if e.Services.Runs("kms") {
 		lines = append(lines, examineKeyMemory(ctx, datadir.KMSOpsSocket(datadir.KMS(dir)))...)
+	}
+	if isVisible {
+		lines = slices.Concat(lines, examineUsers(appliance, services), examineCapabilities(appliance), examineDecoders(appliance, e))
 	}
 	return lines
 }
@@ -97,10 +95,12 @@ func examineCapabilities(appliance process) []doctor.Line {
 	}}
 }
 
-func examineDecoders(ctx context.Context, appliance process, e Examination) []doctor.Line {
+func examineDecoders(appliance process, e Examination) []doctor.Line {
 	if e.ProbeDecoder == nil || appliance.uid != 0 || os.Geteuid() != 0 {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(context.Background(), protectionTimeout)
+	defer cancel()
 	isInstalled, runsAsNobody := e.ProbeDecoder(ctx, findValue(appliance.readFile("environ"), "PATH=", "\x00"))
 	if !isInstalled || ctx.Err() != nil || runsAsNobody && appliance.effective.CanSwitchUser() {
 		return nil
