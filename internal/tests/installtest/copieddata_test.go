@@ -66,7 +66,7 @@ func TestCopyOfDataDirectories(t *testing.T) {
 	createBridge(t)
 	other, copied := bootMachine(t, shared, attachNetwork(t, copyAddress)), server{t, copyAddress + ":443", original.roots}
 	other.run("useradd --system other; dpkg --force-unsafe-io -i /mnt/test/*.deb")
-	const erase = "systemctl stop sotto 'sotto@*'; rm -rf /data; "
+	const erase = stopUnits + "rm -rf /data; "
 	fetchWithTokenOfCopy := func() (kmswire.Key, error) {
 		return copied.connectKMSOf(original, "").Key(must.Context(t), key.URI)
 	}

@@ -20,7 +20,7 @@ import (
 
 const (
 	servicesDir = "/var/lib/sotto-services"
-	stopUnits   = "systemctl stop sotto 'sotto@*'\n"
+	stopUnits   = "systemctl stop sotto 'sotto@*' 'sotto-apply@*' sotto-prepare\n" // the last two may be creating directories
 	eraseData   = stopUnits + "rm -rf /var/lib/sotto /var/lib/sotto-services /var/lib/sotto.installed\n"
 	setupQuiet  = "sotto setup " + email + " --set acme.mode=off"
 	awaitKMS    = "sotto kms state && sotto ctl users list"
@@ -34,6 +34,7 @@ func withInput(block, file string) string { return "{\n" + block + "\n} < " + fi
 func TestNoSecretReachesTheDisk(t *testing.T) {
 	findArtifact(t, runtime.GOARCH+".deb")
 	createBridge(t)
+	startManagedDatabase(t) // first, so that it outlives the machines
 	shared := t.TempDir()
 	m := bootOnDisk(t, shared, attachNetwork(t, "198.18.1.10"))
 	m.retainDeletedFiles()
@@ -224,7 +225,6 @@ func replaceKit(m *machine) {
 }
 
 func runClusterInit(m *machine, _ secrets) {
-	startManagedDatabase(m.t)
 	m.run(fmt.Sprintf(stopUnits+`PGPASSWORD=%s sotto setup databases 'postgres://admin@%s/postgres?sslmode=require'
 		printf '[cluster]\nadvertise = "198.18.1.10"\n' >> %s
 		sotto ctl cluster init; systemctl start sotto`, adminPassword, bridgeAddress, configFile))
