@@ -1,17 +1,12 @@
 package signaling
 
 import (
-	"cmp"
 	"context"
-	"log/slog"
 	"maps"
 	"slices"
-	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -29,26 +24,7 @@ type roomAccess struct {
 	knocks map[string]credential.Credential // by knock ID
 	timer  *time.Timer
 
-	revision  int64       // of the grants when the links were last read; only the timer uses it
-	wasCutOff atomic.Bool // the meeting has admitted someone while its site was cut off
-}
-
-// cutOffPrefix starts the holders that a meeting admits while its site is cut off.
-const cutOffPrefix = "c_"
-
-// newHolder returns the holder of a new rejoin token. It needs no lock.
-func (a *roomAccess) newHolder() string {
-	if !a.room.svc.cfg.getRoomCopy().IsCutOff() {
-		return id.New("h_")
-	}
-	a.wasCutOff.Store(true)
-	return id.New(cutOffPrefix)
-}
-
-// isFromOtherSide reports whether a rejoin token is from a meeting that ran beside this one during a
-// cut. Its holder has never passed this meeting's lock and lobby.
-func (a *roomAccess) isFromOtherSide(p Pass) bool {
-	return strings.HasPrefix(p.Holder, cutOffPrefix) && !a.wasCutOff.Load()
+	revision int64 // of the grants when the links were last read; only the timer uses it
 }
 
 func (a *roomAccess) load(ctx context.Context) error {
@@ -90,10 +66,11 @@ func (a *roomAccess) startTimer() {
 		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 		defer cancel()
 		r.admission.owner.enforce(ctx)
-		a.sweep(ctx)
+		r.admission.sweep(ctx)
 		r.broadcast.removeExcludedViewers()
 		_ = a.load(ctx) // repeated at the next tick
 		a.refreshLinks(ctx)
+		r.admission.merge.noteCut()
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		a.renewMeeting()
@@ -136,6 +113,14 @@ func (a *roomAccess) renewMeeting() {
 	}
 }
 
+// prevail makes this meeting the room's current one after a merge.
+func (a *roomAccess) prevail(storedEpoch int64) {
+	if a.room.people() > 0 {
+		a.meeting.lastEpoch, a.meeting.prevails = max(a.meeting.lastEpoch, storedEpoch), true
+		a.enterPhase(meetingRunning, outageGrace)
+	}
+}
+
 // noteArrival starts or continues the meeting. A host who comes to a room that everyone has left
 // starts a new meeting, unless the host returns with a rejoin token.
 func (a *roomAccess) noteArrival(p Principal) {
@@ -146,9 +131,10 @@ func (a *roomAccess) noteArrival(p Principal) {
 }
 
 // noteEmpty starts the time within which a participant can continue the meeting. An encoder that
-// stops only interrupts it, so that its viewers can wait for a restart or a host.
+// stops only interrupts it, so that its viewers can wait for a restart or a host. So does a client that
+// closes its peer connection because the server is stopping.
 func (a *roomAccess) noteEmpty(last *Session, reason wire.LeftReason) {
-	if reason == wire.LeftExpired || reason == wire.LeftError || last.direct || last.principal.isIngest() {
+	if reason == wire.LeftExpired || reason == wire.LeftError || last.direct || last.principal.isIngest() || a.room.svc.stopped.Load() {
 		a.enterPhase(meetingInterrupted, outageGrace)
 	} else {
 		a.enterPhase(meetingLeft, reloadGrace)
@@ -195,24 +181,6 @@ func (a *roomAccess) issueRejoinToken(ctx context.Context, pass Pass, c credenti
 	return a.room.svc.cfg.Passes.IssuePass(ctx, pass)
 }
 
-// checkViewer applies the lock and the lobby to a viewer, who cannot knock. Issuing a link for this
-// meeting admits its viewers, and issuing it while the room is locked exempts them from the lock.
-func (a *roomAccess) checkViewer(p Principal) *wire.Error {
-	admission, invited := &a.room.admission, a.meeting.includes(p.credential.Meeting)
-	switch cause := cmp.Or(a.findEnd(p.credential), admission.owner.findEnd(&p)); {
-	case cause != "":
-		return credential.Refuse(cause)
-	case a.room.broadcast.excludesViewer(p.credential):
-		return refuseViewers()
-	case p.admitted:
-	case admission.policy.Locked && (!invited || !p.credential.Meeting.Locked):
-		return refuse(wire.RoomLocked, "the room is locked", "ask a host to unlock it, or for a new viewer link")
-	case admission.policy.Lobby && !invited && p.application == nil && !admission.guard.allowed.Viewers:
-		return refuse(wire.Forbidden, "the room has a waiting room, and the viewer token was not issued for this meeting", "ask a host for a new viewer link")
-	}
-	return nil
-}
-
 // endsWithLinks reports whether a reset of the links ends a session. Participants stay, and the
 // roster entry of a plaintext broadcast follows its viewers.
 func (a *roomAccess) endsWithLinks(sess *Session) bool {
@@ -220,58 +188,6 @@ func (a *roomAccess) endsWithLinks(sess *Session) bool {
 		return sess.broadcast.isEncrypted()
 	}
 	return sess.direct || sess.principal.isIngest()
-}
-
-// credentialUse is a session, viewer or knock that may have to end.
-type credentialUse struct {
-	credential credential.Credential
-	cause      grant.Cause // known without a check of the lineages
-	end        func(grant.Cause)
-}
-
-func (a *roomAccess) listUses() (uses []credentialUse) {
-	r := a.room
-	add := func(c credential.Credential, cause grant.Cause, endsWithLinks bool, end func(grant.Cause)) {
-		use := credentialUse{credential: c, cause: cause, end: end}
-		if endsWithLinks && cause == "" {
-			use.cause = a.findEnd(c)
-		}
-		if use.cause != "" || c.Lineages[0] != (grant.Lineage{}) {
-			uses = append(uses, use)
-		}
-	}
-	for _, sess := range r.seated {
-		add(sess.principal.credential, r.admission.owner.findEnd(&sess.principal), a.endsWithLinks(sess), func(cause grant.Cause) {
-			final := &wire.Removed{Reason: wire.RemovedByAdmin, Cause: string(cause)}
-			sess.end(ending{reason: wire.LeftRemoved, final: final, code: wire.CloseRemoved, text: string(cause)})
-		})
-	}
-	if audience := r.broadcast.audience; audience != nil && !audience.isEncrypted() {
-		for _, v := range audience.viewers {
-			add(v.credential, r.admission.owner.findEnd(&Principal{credential: v.credential}), true, func(grant.Cause) { r.broadcast.removeViewer(v) })
-		}
-	}
-	for _, k := range r.lobby.queue.Knockers() {
-		add(a.knocks[k.Knock], "", k.Connector == wire.ConnectorStreaming, func(grant.Cause) {
-			r.lobby.dequeue(k.Knock, nil, &wire.Lobby{State: wire.LobbyRefused}, decider{})
-		})
-	}
-	return uses
-}
-
-// sweep ends the sessions, viewers and knocks whose credentials have ended.
-func (a *roomAccess) sweep(ctx context.Context) {
-	r := a.room
-	r.mu.Lock()
-	uses := a.listUses()
-	r.mu.Unlock()
-	for _, use := range uses {
-		if cause := cmp.Or(use.credential.FindEnd(ctx, r.svc.cfg.findGrants()), use.cause); cause != "" && !r.departed.Load() {
-			r.log.Info("signaling: disconnecting a client whose credential has ended", slog.String("room", r.id), slog.String("cause", string(cause)))
-			r.svc.counters.credentialsEnded.Add(1)
-			use.end(cause)
-		}
-	}
 }
 
 // applyReset disconnects the viewers and encoders of earlier links, and sends each participant a new
@@ -286,7 +202,7 @@ func (a *roomAccess) applyReset(ctx context.Context, links int64) {
 	a.links = links
 	sessions := slices.DeleteFunc(slices.Clone(r.seated), func(sess *Session) bool { return sess.direct || a.endsWithLinks(sess) })
 	r.mu.Unlock()
-	a.sweep(ctx)
+	r.admission.sweep(ctx)
 	for _, sess := range sessions {
 		p := sess.currentPrincipal()
 		token, err := a.issueRejoinToken(ctx, p.pass, p.credential)

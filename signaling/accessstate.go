@@ -11,9 +11,9 @@ import (
 // The keys of roomAccess among the extensions of a checkpoint.
 const (
 	accessKey     = "access"
-	cutOffKey     = "cut-off"
 	credentialKey = "credential/" // followed by the ID of a participant, viewer or knock
 	subjectKey    = "subject/"    // likewise
+	admissionKey  = "admission/"  // likewise
 )
 
 func (a *accessRecord) code(c *plain.Coder) {
@@ -24,7 +24,7 @@ func (a *accessRecord) code(c *plain.Coder) {
 	plain.Int(c, &a.meeting.endsAtMs)
 }
 
-// visitCredentials calls visit for every session, viewer and knock. It may change the credential.
+// visitCredentials calls visit for every session, viewer and knock, and for the recording. It may change the credential.
 func (a *roomAccess) visitCredentials(visit func(id string, c *credential.Credential)) {
 	r := a.room
 	for _, sess := range r.seated {
@@ -40,6 +40,9 @@ func (a *roomAccess) visitCredentials(visit func(id string, c *credential.Creden
 		visit(k.Knock, &c)
 		a.knocks[k.Knock] = c
 	}
+	if starter := r.starter.principal; starter != nil {
+		visit(starterExtension, &starter.credential)
+	}
 }
 
 // capture adds the state to the extensions of a checkpoint.
@@ -49,18 +52,18 @@ func (a *roomAccess) capture(extensions map[string]string) {
 		code(w)
 		extensions[key] = string(w.Bytes())
 	}
-	if a.wasCutOff.Load() {
-		extensions[cutOffKey] = "1"
-	}
 	if a.loaded {
 		write(accessKey, a.code)
 	}
 	a.visitCredentials(func(id string, c *credential.Credential) {
-		if *c != (credential.Credential{}) {
+		if *c != (credential.Credential{Admission: c.Admission}) {
 			write(credentialKey+id, c.Code)
 		}
 		if c.Subject != "" {
 			extensions[subjectKey+id] = c.Subject
+		}
+		if admission := c.Admission.Format(); admission != "" {
+			extensions[admissionKey+id] = admission
 		}
 	})
 }
@@ -75,15 +78,23 @@ func (a *roomAccess) restore(extensions map[string]string) {
 		}
 		return ok && r.End() == nil
 	}
-	a.wasCutOff.Store(extensions[cutOffKey] != "")
 	a.loaded = read(accessKey, a.code)
 	a.visitCredentials(func(id string, c *credential.Credential) {
 		read(credentialKey+id, c.Code)
-		c.Subject = extensions[subjectKey+id]
+		c.Subject, c.Admission = extensions[subjectKey+id], credential.ParseAdmission(extensions[admissionKey+id])
 	})
 	for _, sess := range a.room.seated {
-		sess.principal.deriveLineage(sess.since)
+		p := &sess.principal
+		if p.deriveLineage(sess.since); p.credential.Admission.AtMs == 0 && sess.broadcast == nil {
+			p.credential.Admission = deriveAdmission(p.pass.Holder, sess.since.UnixMilli())
+			p.credential.Admission.User = p.findUser()
+		}
 	}
+	a.visitCredentials(func(_ string, c *credential.Credential) {
+		if c.Subject != "" && c.Admission.AtMs == 0 { // a viewer or knock of release 1.1.0
+			c.Admission = credential.Admission{User: c.Subject, AtMs: a.room.admission.removals.GetNextTime(c.Subject, time.Now())}
+		}
+	})
 }
 
 // deriveLineage makes a token or session of an earlier release, which has no lineage, end with its account.

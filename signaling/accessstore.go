@@ -17,7 +17,7 @@ var (
 	selectAccess  = Domain.Query(`SELECT links, first_epoch, last_epoch, phase, ends_ms FROM room_access WHERE room = ?`)
 	upsertMeeting = Domain.Query(`INSERT INTO room_access (room, first_epoch, last_epoch, phase, ends_ms) VALUES (?, ?, ?, ?, ?)
 		ON CONFLICT (room) DO UPDATE SET first_epoch = excluded.first_epoch, last_epoch = excluded.last_epoch,
-		phase = excluded.phase, ends_ms = excluded.ends_ms WHERE room_access.first_epoch <= excluded.first_epoch`)
+		phase = excluded.phase, ends_ms = excluded.ends_ms WHERE room_access.first_epoch <= excluded.first_epoch OR CAST(? AS BIGINT) = 1`)
 	upsertLinks = Domain.Query(`INSERT INTO room_access (room, links) VALUES (?, ?) ON CONFLICT (room) DO UPDATE SET links = excluded.links`)
 	upsertOwner = Domain.Query(`INSERT INTO room_access (room, owner) VALUES (?, ?) ON CONFLICT (room) DO UPDATE SET owner = excluded.owner`)
 )
@@ -60,7 +60,7 @@ func (s *accessStore) load(ctx context.Context, room string) (a accessRecord, er
 	a.links = s.links[room]
 	s.mu.Unlock()
 	if c, ok := s.svc.cfg.getRoomCopy().Get(room); ok {
-		a = accessRecord{c.Links, meetingRecord{c.FirstEpoch, c.LastEpoch, meetingPhase(c.Phase), c.EndsAtMs}}
+		a = accessRecord{c.Links, getRecordMeeting(c)}
 	} else if db := s.findDatabase(); db != nil {
 		if err := db.View(ctx, func(tx *store.Tx) (err error) {
 			a, err = readAccess(tx, room)
@@ -71,6 +71,7 @@ func (s *accessStore) load(ctx context.Context, room string) (a accessRecord, er
 	}
 	if isUnsaved && unsaved.firstEpoch >= a.meeting.firstEpoch {
 		a.meeting = unsaved
+		a.meeting.prevails = false
 	}
 	a.meeting.lastEpoch = max(a.meeting.lastEpoch, 1)
 	a.meeting.expire()
@@ -126,7 +127,7 @@ func (s *accessStore) flushMeeting(room string, m meetingRecord) {
 
 func (s *accessStore) writeMeeting(ctx context.Context, room string, m meetingRecord) error {
 	if s.svc.cfg.getRoomCopy().Update(room, func(c *roomcopy.Record) {
-		if c.FirstEpoch <= m.firstEpoch {
+		if c.FirstEpoch <= m.firstEpoch || m.prevails {
 			c.FirstEpoch, c.LastEpoch, c.Phase, c.EndsAtMs = m.firstEpoch, m.lastEpoch, int64(m.phase), m.endsAtMs
 		}
 	}) {
@@ -134,7 +135,7 @@ func (s *accessStore) writeMeeting(ctx context.Context, room string, m meetingRe
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	return s.execute(ctx, upsertMeeting, room, m.firstEpoch, m.lastEpoch, int64(m.phase), m.endsAtMs)
+	return s.execute(ctx, upsertMeeting, room, m.firstEpoch, m.lastEpoch, int64(m.phase), m.endsAtMs, map[bool]int64{true: 1}[m.prevails])
 }
 
 func (s *accessStore) execute(ctx context.Context, q store.Query, args ...any) error {

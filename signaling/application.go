@@ -42,9 +42,11 @@ func (t *Tokens) verifyApplication(text, room string) (Principal, error) {
 	if refusal := normalizeClaims(&verified.Claims); refusal != nil {
 		return Principal{}, refuseApplicationToken(wire.Unauthorized, refusal.Message)
 	}
+	c := verified.Key.NewCredential()
+	c.Subject = apptoken.HashSubject(verified.Subject)
 	return Principal{
 		Room: verified.Room, Role: verified.Role, Name: verified.Name, ID: verified.ID, Metadata: verified.Metadata,
-		application: verified.NewSession(), credential: verified.Key.NewCredential(),
+		application: verified.NewSession(), credential: c,
 	}, nil
 }
 
@@ -135,10 +137,9 @@ func (s *Service) issueApplicationToken(ctx context.Context, bearer, room string
 // its API key requires. Every participant, waiting client, publisher and viewer passes here. It takes
 // the room's lock.
 func (a *roomAdmission) admitApplication(ctx context.Context, p *Principal) *wire.Error {
-	if refusal := a.checkApplication(*p); refusal != nil || p.application == nil {
+	if refusal := a.ask(admissionRequest{way: wayToken, principal: p}).refusal; refusal != nil || p.application == nil {
 		return refusal
 	}
-	p.credential.Subject = apptoken.HashSubject(p.application.Subject)
 	if !(apptoken.Key{Grant: p.credential.Lineages[0].Grant}).RequiresEncryption() {
 		return nil
 	}
@@ -147,18 +148,6 @@ func (a *roomAdmission) admitApplication(ctx context.Context, p *Principal) *wir
 		return refuse(wire.Conflict, "the token's API key requires end-to-end encryption, but "+refusal.Message, "end the meeting first")
 	}
 	return refusal
-}
-
-func (a *roomAdmission) checkApplication(p Principal) *wire.Error {
-	a.room.mu.Lock()
-	defer a.room.mu.Unlock()
-	switch {
-	case p.isStreamOut(): // started by the operator, or with the application's host token
-		return nil
-	case p.application == nil:
-		return checkOwner(a.guard.origin.application, "")
-	}
-	return cmp.Or(checkOwner(a.guard.origin.application, p.application.Application), a.policy.checkRemoval(p.application))
 }
 
 // captureApplication adds the room's application and the sessions' permissions to a checkpoint.

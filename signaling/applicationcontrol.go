@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -180,7 +181,7 @@ func (a Application) RemoveParticipant(ctx context.Context, roomID string, q wir
 		case q.Subject != "":
 			return r.admission.removeSubject(ctx, q.Subject, min(max(q.Now, now.UnixMilli()), now.Add(apptoken.MaxSkew).UnixMilli()))
 		case named != nil:
-			return r.admission.removeParticipant(ctx, named, wire.RemovedByAdmin)
+			return r.admission.removeParticipant(ctx, named, removal.ByAdmin)
 		}
 		return nil
 	})
@@ -188,16 +189,19 @@ func (a Application) RemoveParticipant(ctx context.Context, roomID string, q wir
 	return list, err
 }
 
-// EndMeeting disconnects everyone from the room's meeting, if it has one. The next join starts a new one.
+// EndMeeting disconnects everyone from the room's meeting, and keeps those who are absent from rejoining it.
+// The next join starts a new one.
 func (a Application) EndMeeting(ctx context.Context, roomID string) error {
-	return a.withMeeting(ctx, roomID, false, func(ctx context.Context, r *room) *wire.Error {
-		if r.revokeRejoinTokens(ctx); r.departed.Load() {
+	return a.withMeeting(ctx, roomID, true, func(ctx context.Context, r *room) *wire.Error {
+		if r.admission.recordEnd(ctx); r.departed.Load() {
 			return refuseMoved()
 		}
 		r.mu.Lock()
-		r.noteLife(LifeEvent{Type: Moderated, Room: r.id, By: Person{ID: a.GetKeyID()}, Why: "end"})
+		if len(r.members)+r.lobby.queue.Len() > 0 {
+			r.noteLife(LifeEvent{Type: Moderated, Room: r.id, By: Person{ID: a.GetKeyID()}, Why: "end"})
+			r.log.Info("signaling: meeting ended by its application", slog.String("room", r.id), slog.String("key", a.GetKeyID()))
+		}
 		r.mu.Unlock()
-		r.log.Info("signaling: meeting ended by its application", slog.String("room", r.id), slog.String("key", a.GetKeyID()))
 		r.endForAll(ctx)
 		return nil
 	})

@@ -103,6 +103,9 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 	if refusal != nil {
 		return nil, nil, refusal
 	}
+	if link == "" {
+		room.admission.admitNewcomer(&p)
+	}
 	if refusal := cmp.Or(room.admission.admitApplication(ctx, &p), permitRequest(p.application, &wire.Subscribe{})); refusal != nil {
 		s.exit(room)
 		return nil, nil, refusal
@@ -172,28 +175,8 @@ func (b *roomBroadcast) reserveSlot(v *viewer, p Principal, link string) (starte
 	r := b.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	switch {
-	case r.departed.Load():
-		return false, refuseMoved()
-	case r.closed:
-		return false, refuseEnding()
-	case link != "" && b.link.findAudience(link) == nil:
-		return false, refuseUnknownLink()
-	case link == "" && b.state.Blocked():
-		return false, refuse(wire.RoomClosed, "a host has ended the broadcast", "")
-	case b.audience != nil && len(b.audience.viewers) >= r.svc.cfg.Viewers:
-		return false, &wire.Error{Code: wire.RoomFull, Message: "too many viewers", Hint: "try again later", RetryAfterMs: 10000}
-	}
-	if link != "" {
-		p.credential = b.audience.session.principal.credential
-	}
-	if refusal := cmp.Or(r.admission.policy.checkRemoval(p.application), r.admission.access.checkViewer(p)); refusal != nil {
+	if refusal := r.admission.decide(admissionRequest{way: wayView, principal: &p, link: link}).refusal; refusal != nil {
 		return false, refusal
-	}
-	if link == "" {
-		if refusal := b.checkPlaintext(); refusal != nil {
-			return false, refusal
-		}
 	}
 	if started = b.audience == nil; started {
 		sess := b.newRosterEntry()

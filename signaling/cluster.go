@@ -27,8 +27,11 @@ const maxSessionID = 64
 
 // newSessionID returns an id of the form s_RANDOM_ROOM, by which any node can route a resume. A
 // room id that does not fit is left out.
-func newSessionID(room string) string {
+func newSessionID(room string, hasClaims bool) string {
 	session := id.New("s_")
+	if hasClaims {
+		session = id.New(claimsSessionPrefix)
+	}
 	if len(session)+1+len(room) > maxSessionID {
 		return session
 	}
@@ -160,9 +163,12 @@ func (r *room) refuseJoin(err error, doing string) *wire.Error {
 }
 
 // refuseEntry returns the error for a client whose join was interrupted by the end of its session.
-func (r *room) refuseEntry() *wire.Error {
+func (r *room) refuseEntry(sess *Session) *wire.Error {
 	if r.departed.Load() {
 		return refuseMoved()
+	}
+	if r.admission.ask(admissionRequest{way: wayStay, principal: new(sess.currentPrincipal())}).refusal != nil {
+		return refuseRace()
 	}
 	return refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
 }

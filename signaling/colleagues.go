@@ -3,17 +3,15 @@ package signaling
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strings"
 
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 const (
 	botPrefix = "b_" // of the account ID of a bot
-	// removedPrefix marks the accounts in Door.Barred that must knock because they were removed.
-	removedPrefix = "removed:"
 
 	// Checkpoint extensions.
 	colleaguesExtension   = "colleagues"
@@ -27,10 +25,11 @@ type colleagueRules struct {
 	policy       *Door
 	queue        *lobby.Queue
 	owner        *ownership
+	removals     *removal.List
 }
 
 func (a *roomAdmission) getColleagueRules() colleagueRules {
-	c := colleagueRules{a.guard.origin.organization, &a.policy, &a.room.lobby.queue, &a.owner.ownership}
+	c := colleagueRules{a.guard.origin.organization, &a.policy, &a.room.lobby.queue, &a.owner.ownership, &a.removals}
 	if rooms := a.room.svc.cfg.findRooms(); rooms != nil {
 		c.organization = cmp.Or(c.organization, rooms.organization)
 	}
@@ -44,35 +43,12 @@ func (c colleagueRules) includes(account, domain string) bool {
 
 // admits reports whether an account may join without a host's decision.
 func (c colleagueRules) admits(account, domain string) bool {
-	skipsLobby := c.owner.members.Includes(account) || c.policy.Colleagues == wire.ColleaguesAdmit && c.includes(account, domain)
-	return skipsLobby && !c.policy.Locked && !c.isRemoved(account)
+	return c.admitsUnder(c.policy.Door, account, domain)
 }
 
-func (c colleagueRules) isRemoved(account string) bool {
-	return slices.Contains(c.policy.Barred, removedPrefix+account)
-}
-
-// listRemovalEntries returns the entries of Door.Barred that keep a removed participant out.
-func listRemovalEntries(p Principal) []string {
-	if p.application != nil {
-		return []string{p.Person(), p.application.TokenID}
-	}
-	if p.Account == "" {
-		return []string{p.Person()}
-	}
-	return []string{p.Person(), removedPrefix + p.Account}
-}
-
-// clearRemoval forgets the removal of an account that a host admits again. It takes the room's lock.
-func (a *roomAdmission) clearRemoval(ctx context.Context, account string) {
-	a.room.mu.Lock()
-	removed := a.getColleagueRules().isRemoved(account)
-	a.room.mu.Unlock()
-	if removed { // after a failure, the account has to knock once more
-		_ = a.updatePolicy(ctx, func(d *Door) {
-			d.Barred = slices.DeleteFunc(d.Barred, func(entry string) bool { return entry == removedPrefix+account })
-		})
-	}
+func (c colleagueRules) admitsUnder(rules wire.Door, account, domain string) bool {
+	skipsLobby := c.owner.members.Includes(account) || rules.Colleagues == wire.ColleaguesAdmit && c.includes(account, domain)
+	return skipsLobby && !rules.Locked && !c.removals.MustKnock(account)
 }
 
 // admitColleagues admits the colleagues that no longer need to wait. It takes the room's lock.

@@ -133,6 +133,7 @@ func (t *Tokens) IssuePass(_ context.Context, p Pass) (string, error) {
 	claims := token.Claims{Audience: token.Pass, Room: p.Room, Role: string(p.Role), Subject: p.Holder, ID: p.ID, Expires: t.now().Add(PassLife)}
 	if p.credential != nil {
 		claims = p.credential.AddTo(claims)
+		claims.Name = p.credential.Admission.Format()
 	}
 	return t.Signer.Sign(claims)
 }

@@ -7,30 +7,14 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// prepareEnd authorizes a host's request to end the meeting, and revokes the rejoin tokens of the
-// participants by holder, which covers tokens that name no meeting.
-// The caller queues the reply and then calls endMeeting.
+// prepareEnd authorizes a host's request to end the meeting. The caller queues the reply and then calls
+// endMeeting.
 func (r *room) prepareEnd(ctx context.Context, host *Session) (wire.Reply, *wire.Error) {
 	if refusal := host.authorizeModeration(ctx); refusal != nil {
 		return nil, refusal
 	}
-	r.revokeRejoinTokens(ctx)
+	r.admission.recordEnd(ctx)
 	return &wire.EndMeetingOK{}, nil
-}
-
-func (r *room) revokeRejoinTokens(ctx context.Context) {
-	var holders []string
-	r.mu.Lock()
-	for _, sess := range r.seated {
-		if !sess.direct {
-			holders = append(holders, endedPrefix+sess.principal.Person())
-		}
-	}
-	r.mu.Unlock()
-	// A host must be able to end the meeting while the database is down.
-	if refusal := r.admission.revokeHolder(ctx, holders...); refusal != nil {
-		r.log.Warn("signaling: rejoin tokens not revoked", slog.String("room", r.id), slog.String("error", refusal.Message))
-	}
 }
 
 // endMeeting disconnects all participants, viewers and waiting clients. The next join starts a new

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -174,6 +175,8 @@ func captureRoom(r *room, logBytes int) (*roomState, int) {
 	r.admission.captureApplication(st.extensions)
 	r.admission.access.capture(st.extensions)
 	r.admission.owner.capture(st.extensions)
+	r.admission.merge.capture(st.extensions)
+	r.starter.capture(st.extensions)
 	r.admission.getColleagueRules().capture(st.extensions)
 	r.chat.capture(st.extensions)
 	r.broadcast.link.capture(st.extensions)
@@ -183,6 +186,9 @@ func captureRoom(r *room, logBytes int) (*roomState, int) {
 	}
 	for _, sess := range r.seated {
 		sess.media.video.capture(st.extensions, string(sess.participant))
+		if sess.resumeID != 0 {
+			st.extensions[resumeExtension+string(sess.participant)] = strconv.FormatInt(sess.resumeID, 10)
+		}
 	}
 	if st.group != nil {
 		if tree := st.group.Tree.Encode(); tree != "" {

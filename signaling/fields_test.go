@@ -13,30 +13,33 @@ import (
 // carries it. The names before the bar are carried or rebuilt, and TestRandomHistory compares them
 // across a move. Those after it belong to one node: locks, timers, connections and rate limiters.
 var checkpointFields = map[string]string{
-	"signaling.room": "id members seated owners closed speakers recording metadata admission lobby chat reactions breakouts broadcast encryption" +
+	"signaling.room": "id members seated owners closed speakers recording metadata admission lobby chat reactions breakouts broadcast encryption starter" +
 		" | svc log users meeting output gate departed mu lingers calls",
-	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID captions seated ended remote events replies" +
-		" | svc room limiter roomEventLimiter turn gone link expiry absence", // expiry: see TestResumeWindowAfterTakeover
+	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID captions seated ended remote events replies resumeID" +
+		" | svc room limiter roomEventLimiter turn gone link expiry absence confirmed", // expiry: see TestResumeWindowAfterTakeover
 	"signaling.sessionCaptions":     "languages reads | sess",
 	"signaling.mediaSession":        "dataAllowed tracks data offer offerSeq answered stream video | session room changing endpoint",
 	"signaling.Stream":              "id state | room ice endpoint close done", // ice is used only for the first response
 	"signaling.eventLog":            "last kept bytes events step stepSeq |",
 	"signaling.replyCache":          "frames order bytes forgotten |",
 	"signaling.replied":             "id after |",
-	"signaling.Principal":           "Room Role Name ID Account Domain Metadata admitted pass telephone application credential resumption wrapsV2 callMember | rejoined",
+	"signaling.Principal":           "Room Role Name ID Account Domain Metadata admitted pass telephone application credential resumption wrapsV2 callMember | rejoined rejoinedWith",
 	"signaling.callResumption":      "supported | predecessor replacing",
 	"signaling.callerVideo":         "report |",
 	"wire.CallerVideo":              "Codecs MaxPixels MaxBitrate Problem |",
 	"signaling.telephone":           "is sponsor admission |",
 	"signaling.Pass":                "Room Role Holder ID | credential",
 	"signaling.Door":                "Door Barred |",
-	"signaling.roomAdmission":       "policy loaded guard access owner | room updating",
-	"signaling.ownerRules":          "ownership removed | room readAt revision",
+	"signaling.roomAdmission":       "policy loaded guard access owner merge | room updating removals unsaved", // removals is derived from policy
+	"signaling.roomMerge":           "cutOffRegion cutOffAtMs | room found enforced",
+	"signaling.recordingStarter":    "principal | room removed",
+	"credential.Admission":          "Person User AtMs Region CutOff |",
+	"signaling.ownerRules":          "ownership | room readAt revision",
 	"signaling.ownership":           "account space | members closure", // read again at once
-	"signaling.roomAccess":          "accessRecord loaded knocks wasCutOff | room timer revision",
+	"signaling.roomAccess":          "accessRecord loaded knocks | room timer revision",
 	"signaling.accessRecord":        "links meeting |",
-	"signaling.meetingRecord":       "firstEpoch lastEpoch phase endsAtMs |",
-	"credential.Credential":         "Lineages Links Meeting Subject |",
+	"signaling.meetingRecord":       "firstEpoch lastEpoch phase endsAtMs | prevails",
+	"credential.Credential":         "Lineages Links Meeting Subject Admission |",
 	"token.Lineage":                 "Account Device Grant IssuedAt Binding |",
 	"credential.Meeting":            "Epoch Durable Locked |",
 	"signaling.roomGuard":           "origin allowed approvals | room loaded restored organization",

@@ -46,10 +46,10 @@ func TestRoomOfSession(t *testing.T) {
 	if room, ok := RoomOfSession(w.member("Ann", false).join.Session); !ok || room != w.room {
 		t.Errorf("got %q, %v, want %q", room, ok, w.room)
 	}
-	if room, _ := RoomOfSession(newSessionID("a_b")); room != "a_b" {
+	if room, _ := RoomOfSession(newSessionID("a_b", true)); room != "a_b" {
 		t.Errorf("got %q, want a_b", room)
 	}
-	for _, id := range []string{"", "s_", "s_abc", "s_abc_", "p_abc_room", newSessionID(strings.Repeat("r", 60))} {
+	for _, id := range []string{"", "s_", "s_abc", "s_abc_", "p_abc_room", newSessionID(strings.Repeat("r", 60), false)} {
 		if room, ok := RoomOfSession(id); ok || len(id) > maxSessionID {
 			t.Errorf("%q names the room %q", id, room)
 		}

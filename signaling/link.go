@@ -139,7 +139,7 @@ func (l *Link) dispatch(ctx context.Context, f wire.Frame) *wire.Error {
 	case *wire.Knock:
 		err = l.svc.knock(ctx, l, f.ID, r)
 	case *wire.Resume:
-		err = l.svc.resume(l, f.ID, r)
+		err = l.svc.resume(ctx, l, f.ID, r)
 	case *wire.Ping:
 		if l.lobby == nil {
 			err = outside()

@@ -42,7 +42,7 @@ func (s *Service) knock(ctx context.Context, l *Link, reqID int64, q *wire.Knock
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	p, r, refusal := s.authenticate(ctx, q.Token, "")
+	p, r, refusal := s.authenticate(ctx, q.Token, "", false)
 	if refusal != nil {
 		return refusal
 	}
@@ -83,7 +83,7 @@ func (lb *roomLobby) enqueue(l *Link, reqID int64, k wire.Knocker, p Principal) 
 	defer r.mu.Unlock()
 	guarded := r.admission.guard.isActive()
 	k.Unencrypted = k.Unencrypted && guarded && !r.encryption.group.Policy().Required()
-	switch refusal := r.admission.checkEntry(p); {
+	switch refusal := r.admission.decide(admissionRequest{way: wayKnock, principal: &p}).refusal; {
 	case refusal == nil && guarded && (k.Unencrypted || p.telephone.is):
 	case refusal == nil:
 		return refuse(wire.Conflict, "this client does not need to knock", "send join")
@@ -206,15 +206,25 @@ type decider struct {
 // ids that were not in the queue. A telephone that needs a sponsor is not admitted without one.
 func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state wire.LobbyState, by decider) (missing []string, refusal *wire.Error) {
 	r := lb.room
+	cutOff := state == wire.LobbyAdmitted && r.admission.merge.noteCut()
 	r.mu.Lock()
 	entries, missing := lb.queue.Select(knocks)
 	if state == wire.LobbyAdmitted && !by.sponsors && r.encryption.group.CheckCause(wire.FallbackTelephone) != nil {
 		entries = slices.DeleteFunc(entries, func(e lobby.Entry) bool { return e.IsGateway() })
 	}
 	if state == wire.LobbyAdmitted {
+		entries = slices.DeleteFunc(entries, func(e lobby.Entry) bool {
+			return r.admission.decide(r.admission.newKnockRequest(e.Knocker)).refusal != nil
+		})
 		entries, refusal = r.admission.guard.filterAdmissions(entries, by, len(knocks) > 0)
 	}
 	credentials, owner := maps.Clone(r.admission.access.knocks), r.admission.owner.ownership
+	for _, e := range entries {
+		c := credentials[e.Knock]
+		c.Admission.Person = e.Holder
+		c.Admission = r.admission.renewAdmission(c.Admission, cutOff)
+		credentials[e.Knock] = c
+	}
 	r.mu.Unlock()
 	for _, e := range entries {
 		outcome := &wire.Lobby{State: state, Hosted: true}

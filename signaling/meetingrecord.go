@@ -35,6 +35,8 @@ type meetingRecord struct {
 	firstEpoch, lastEpoch int64 // of the current meeting, or the next one
 	phase                 meetingPhase
 	endsAtMs              int64 // unless a participant is present then
+	// prevails makes the record replace that of a later meeting, which the other side of a partition had.
+	prevails bool
 }
 
 // nextGeneration follows the clock, so that a restored database does not repeat a value.

@@ -4,8 +4,10 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -81,7 +83,7 @@ func (m moderation) applyAction(ctx context.Context, target *Session) *wire.Erro
 	board, participant := &m.room.reactions.board, string(target.participant)
 	switch m.Action {
 	case wire.ActionRemove:
-		return m.room.admission.removeParticipant(ctx, target, wire.RemovedByHost)
+		return m.room.admission.removeParticipant(ctx, target, removal.ByHost)
 	case wire.ActionMute:
 		return m.muteTracks(ctx, target)
 	case wire.ActionMuteData, wire.ActionUnmuteData:
@@ -139,15 +141,24 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 			return refusal
 		}
 	}
-	pass := Pass{Room: r.id, Role: role, Holder: r.admission.access.newHolder(), ID: id.New("v_")}
+	pass := Pass{Room: r.id, Role: role, Holder: r.admission.newHolder(), ID: id.New("v_")}
 	if old.pass.isInvited() {
 		pass.ID = invitedPrefix + pass.ID
+	}
+	cutOff := r.admission.merge.noteCut()
+	r.mu.Lock()
+	v := r.admission.decide(r.admission.newStayRequest(target))
+	old.credential.Admission = r.admission.renewAdmission(old.credential.Admission, cutOff) // the host decides again
+	r.mu.Unlock()
+	if v.refusal != nil {
+		return refuse(wire.NotFound, "participant not found", "")
 	}
 	token, err := r.admission.access.issueRejoinToken(ctx, pass, old.credential)
 	if err != nil {
 		return r.svc.public(err, "issue a rejoin token")
 	}
-	if refusal := r.admission.revokeHolder(ctx, old.Person()); refusal != nil {
+	replaced := removal.Record{Key: old.Person(), Cause: removal.RoleChanged, AtMs: time.Now().UnixMilli()}
+	if refusal := r.admission.updatePolicy(ctx, func(d *Door) { d.addRecords(replaced) }); refusal != nil {
 		return refusal
 	}
 	target.update(func() bool {
@@ -159,7 +170,7 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 		if old.Role == wire.RoleCaptioner {
 			target.captions.languages = nil
 		}
-		target.principal.Role, target.principal.pass = role, pass
+		target.principal.Role, target.principal.pass, target.principal.credential.Admission = role, pass, old.credential.Admission
 		target.sendEvent(&wire.RoleChanged{Role: role, Pass: token})
 		if role == wire.RoleHost {
 			for _, k := range r.lobby.queue.Knockers() {

@@ -3,13 +3,13 @@ package signaling
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -31,8 +31,6 @@ type ownerRules struct {
 	ownership
 	readAt   time.Time // when the last successful read began
 	revision int64     // see readRevision
-	// removed has the holders of rejoin tokens whose membership ended during their session.
-	removed []string
 }
 
 // readRevision returns a number that changes when a room may have been closed or got another owner.
@@ -93,7 +91,8 @@ func (o *ownerRules) applyOwnership(current ownership) {
 			member = ownerlink.ForeignPrefix + p.callMember
 		}
 		if before.members.Includes(member) && current.excludes(member) {
-			o.removed = appendBarred(o.removed, p.Person())
+			r.admission.record(listSessionRecords(sess, removal.Cause(grant.MembershipEnded), time.Now().UnixMilli())...)
+			r.admission.saveLater()
 		} else if before.isOutsider(p) != current.isOutsider(p) {
 			sess.report(&wire.Updated{Participant: sess.describe()})
 		}
@@ -202,11 +201,8 @@ func (o *ownerRules) limitRole(p *Principal) {
 
 // acceptsRejoin reports whether a valid rejoin token still admits. One that a member got by being a
 // member is of no use to anyone who is not.
-func (o *ownerRules) acceptsRejoin(p *Principal, old Pass, c credential.Credential) bool {
-	if slices.Contains(o.removed, old.Holder) {
-		return false
-	}
-	return !o.excludes(p.Account) || p.telephone.is || old.isInvited() || p.Account == "" && c.Lineages[0].Account == ""
+func (o *ownerRules) acceptsRejoin(p *Principal) bool {
+	return !o.excludes(p.Account) || p.telephone.is || p.pass.isInvited() || p.Account == "" && p.credential.Lineages[0].Account == ""
 }
 
 // markInvited returns the ID of a rejoin token that a host's decision gives to an account or a guest.
@@ -221,7 +217,7 @@ func (o ownership) markInvited(passID, account string) string {
 func (o *ownerRules) findEnd(p *Principal) grant.Cause {
 	ended := o.excludesIssuer(p.credential)
 	if p.isPerson() { // a guest can have entered only by a host's decision
-		ended = p.Account != "" && o.excludes(p.Account) && !p.pass.isInvited() || slices.Contains(o.removed, p.Person())
+		ended = p.Account != "" && o.excludes(p.Account) && !p.pass.isInvited()
 	}
 	if ended {
 		return grant.MembershipEnded
@@ -232,14 +228,17 @@ func (o *ownerRules) findEnd(p *Principal) grant.Cause {
 // capture adds the owner to the extensions of a checkpoint. The next node reads the members itself.
 func (o *ownerRules) capture(extensions map[string]string) {
 	if o.account != "" || o.space != "" {
-		extensions[ownerExtension] = strings.Join(append([]string{o.account, o.space}, o.removed...), " ")
+		extensions[ownerExtension] = o.account + " " + o.space
 	}
 }
 
 // restore reads what capture wrote. The admission policy is restored already.
 func (o *ownerRules) restore(extensions map[string]string) {
 	if fields := strings.Split(extensions[ownerExtension], " "); len(fields) >= 2 {
-		o.account, o.space, o.removed = fields[0], fields[1], fields[2:]
+		o.account, o.space = fields[0], fields[1]
+		for _, holder := range fields[2:] { // release 1.1.0 keeps the former members here
+			o.room.admission.record(removal.Record{Key: holder, Cause: removal.Cause(grant.MembershipEnded), AtMs: time.Now().UnixMilli()})
+		}
 		o.restrictPolicy()
 	}
 }

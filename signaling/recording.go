@@ -16,6 +16,9 @@ func (sess *Session) record(ctx context.Context, q *wire.RecordStart) (wire.Repl
 	if refusal := authorizeFeature(ctx, sess, featureswitch.Recording); refusal != nil {
 		return nil, refusal
 	}
+	if refusal := sess.room.starter.noteRequest(sess); refusal != nil {
+		return nil, refusal
+	}
 	if q.ConnectorOnly && sess.svc.cfg.Recorder != nil {
 		absence, err := sess.room.encryption.recordWithConnector(ctx, string(sess.participant), true)
 		if err != nil {
@@ -129,7 +132,7 @@ func (s *Service) recorded(r *room, room string, v *sfu.Recording) {
 	}
 	r.noteLife(life)
 	r.recording, r.encryption.unrecorded = state, nil
-	r.sendToAll(everywhere, &wire.Recording{Recording: state})
+	r.sendToAll(everywhere, &wire.Recording{Recording: state, StarterRemoved: r.starter.noteState(state)})
 	r.encryption.setRecording(state.Active)
 }
 

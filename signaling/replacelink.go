@@ -39,7 +39,7 @@ func (r *Rooms) createSuccessor(ctx context.Context, room, account string) (stri
 		_, err = r.mergeOrigin(ctx, successor, origin)
 	}
 	if err == nil {
-		_, admission.Barred = splitBarred(admission.Barred) // the tokens of removed subjects name the old room
+		admission.Barred = admission.parseRemovals().SelectUsers().Format(time.Now()) // all tokens name the old room
 		err = r.SetDoor(ctx, successor, admission)
 	}
 	if err == nil && encryption.Level != "" {

@@ -88,6 +88,7 @@ func (sess *Session) executed(l *Link, id int64) ([]byte, *wire.Error) {
 	if sess.ended || sess.link != l {
 		return nil, sessionGone()
 	}
+	sess.confirmed = true
 	frame, spent := sess.replies.find(id)
 	if spent {
 		return nil, refuse(wire.Conflict, fmt.Sprintf("request id %d was already used", id), "use increasing request ids")

@@ -239,7 +239,7 @@ func TestRemove(t *testing.T) {
 		t.Error("the endpoint lives on")
 	}
 	again := w.connect()
-	again.refused(wire.SessionGone, a.resumption(0))
+	again.wantDismissal(a.resumption(0), wire.Removed{Reason: wire.RemovedByHost})
 	// A request on the way when the seat was lost finds nothing, and changes nothing.
 	if reply := a.ask(&wire.Chat{Text: "still here?"}); reply != nil {
 		t.Errorf("reply %+v", reply)

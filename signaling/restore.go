@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
@@ -44,7 +45,8 @@ func newRestoration(s *Service, id string, st *roomState, endpoints map[sfu.Part
 	}
 	r.closed, r.speakers, r.recording, r.metadata = st.closed, st.speakers, st.recording, st.metadata
 	if st.admission != nil {
-		r.admission.policy, r.admission.loaded = *st.admission, true
+		r.admission.loaded = true
+		r.admission.applyPolicy(*st.admission)
 	}
 	r.lobby.queue, r.lobby.decisions = st.lobby, st.decisions
 	r.admission.guard.restore(st.extensions)
@@ -58,7 +60,12 @@ func newRestoration(s *Service, id string, st *roomState, endpoints map[sfu.Part
 		x.restoreSession(&st.sessions[i])
 	}
 	x.restoreViewers()
+	r.starter.restore(st.extensions)
 	r.admission.access.restore(st.extensions)
+	r.admission.merge.restore(st.extensions)
+	if r.starter.principal == nil && r.recording.Active { // from an earlier release
+		r.starter.noteState(r.recording)
+	}
 	r.admission.owner.restore(st.extensions)
 	x.restoreGroup()
 	r.encryption.fallback.restore(st.extensions)
@@ -94,6 +101,7 @@ func (x *restoration) restoreSession(s *sessionState) {
 	sess.principal.application = apptoken.DecodeSession(x.state.extensions[applicationSessionExtension+string(s.participant)])
 	sess.principal.callMember = x.state.extensions[callMemberExtension+string(s.participant)]
 	sess.principal.resumption.restore(x.state.extensions, string(s.participant))
+	sess.resumeID, _ = strconv.ParseInt(x.state.extensions[resumeExtension+string(s.participant)], 10, 64) // 0 if it is missing
 	m := &sess.media
 	m.video.restore(x.state.extensions, string(s.participant))
 	m.dataAllowed, m.data, m.offer, m.offerSeq, m.answered = s.dataAllowed, s.data, s.offer, s.offerSeq, s.answered
@@ -196,6 +204,9 @@ func (x *restoration) resume(now time.Time) {
 	}
 	r.lobby.awaitDetached()
 	r.admission.access.startTimer()
+	if r.admission.loaded { // the previous owner may have stored a removal after its last checkpoint, or not at all
+		r.admission.saveLater()
+	}
 	r.breakouts.setDeadline(r.breakouts.set.Deadline())
 	r.broadcast.refreshProgram()
 	if e := &r.encryption; e.group != nil {

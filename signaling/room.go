@@ -49,6 +49,7 @@ type room struct {
 	broadcast  roomBroadcast
 	encryption roomEncryption
 	calls      roomCalls
+	starter    recordingStarter
 }
 
 func newRoom(s *Service, id string) *room {
@@ -58,14 +59,14 @@ func newRoom(s *Service, id string) *room {
 		output: newOutputHold(&s.lives), gate: semaphore.NewWeighted(gateSize),
 	}
 	r.meeting = &Meeting{room: r, done: make(chan struct{})}
-	r.admission = roomAdmission{room: r, updating: make(chan struct{}, 1), guard: roomGuard{room: r}, owner: ownerRules{room: r}}
+	r.admission = roomAdmission{room: r, updating: make(chan struct{}, 1), guard: roomGuard{room: r}, owner: ownerRules{room: r}, merge: roomMerge{room: r}}
 	r.admission.access = roomAccess{room: r, knocks: map[string]credential.Credential{}}
 	r.lobby = roomLobby{room: r, links: map[string]*Link{}}
 	r.encryption = roomEncryption{room: r, updating: make(chan struct{}, 1), capable: map[string]*Session{}}
 	r.encryption.fallback = roomFallback{room: r, withheld: map[*Session]bool{}, deferred: map[*Session][]string{}, cleanAt: map[*Session]time.Time{}}
 	r.chat.polls.room, r.chat.whiteboards.room = r, r
 	r.chat.room, r.reactions.room, r.breakouts.room, r.broadcast.room, r.broadcast.link.room = r, r, r, r, r
-	r.broadcast.captioner.room = r
+	r.broadcast.captioner.room, r.starter.room = r, r
 	return r
 }
 

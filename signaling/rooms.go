@@ -5,6 +5,7 @@ import (
 	"embed"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -198,46 +199,87 @@ func (r *Rooms) Close(ctx context.Context, room string) error {
 // Door implements Directory.
 func (r *Rooms) Door(ctx context.Context, room string) (Door, error) {
 	if c, ok := r.getCopy().Get(room); ok {
-		return Door{wire.Door{Lobby: c.Lobby, Locked: c.Locked, Colleagues: wire.ColleagueAdmission(c.Colleagues), History: wire.ChatHistory(c.History)}, strings.Fields(c.Barred)}, nil
+		return getRecordDoor(c), nil
 	}
 	if r.db == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		return r.doors[room], nil
 	}
-	var lobby, locked int64
-	var barred, colleagues, history string
-	err := r.db.View(ctx, func(tx *store.Tx) error {
-		return tx.One(getDoor, []any{room}, &lobby, &locked, &barred, &colleagues, &history)
-	})
+	var d Door
+	if err := r.db.View(ctx, func(tx *store.Tx) (err error) {
+		d, err = readDoor(tx, room)
+		return err
+	}); err != nil {
+		return Door{}, fmt.Errorf("signaling: access the admission policy: %w", err)
+	}
+	return d, nil
+}
+
+func readDoor(tx *store.Tx, room string) (Door, error) {
+	var c roomcopy.Record
+	err := tx.One(getDoor, []any{room}, &c.Lobby, &c.Locked, &c.Barred, &c.Colleagues, &c.History)
 	if errors.Is(err, store.ErrNone) {
 		return Door{}, nil
 	}
-	if err != nil {
-		return Door{}, fmt.Errorf("signaling: access the admission policy: %w", err)
-	}
-	return Door{wire.Door{Lobby: lobby != 0, Locked: locked != 0, Colleagues: wire.ColleagueAdmission(colleagues), History: wire.ChatHistory(history)}, strings.Fields(barred)}, nil
+	return getRecordDoor(c), err
+}
+
+func writeDoor(tx *store.Tx, room string, d Door) error {
+	number := map[bool]int64{true: 1}
+	_, err := tx.Exec(setDoor, room, number[d.Lobby], number[d.Locked], strings.Join(d.Barred, " "), string(d.Colleagues), string(d.History))
+	return err
 }
 
 // SetDoor implements Directory.
 func (r *Rooms) SetDoor(ctx context.Context, room string, d Door) error {
-	if r.getCopy().Update(room, func(c *roomcopy.Record) {
-		c.Admission = roomcopy.Admission{Lobby: d.Lobby, Locked: d.Locked, Colleagues: string(d.Colleagues), History: string(d.History)}
-		c.Barred = strings.Join(d.Barred, " ")
-	}) {
-		return nil
+	return r.updateDoor(ctx, room, func(stored *Door) { *stored = d })
+}
+
+// updateDoor changes a room's admission policy atomically, unless another program implements the Directory.
+// change may be called more than once, and no lock is held then.
+func (c *Config) updateDoor(ctx context.Context, room string, change func(*Door)) error {
+	if rooms, ok := c.Directory.(*Rooms); ok {
+		return rooms.updateDoor(ctx, room, change)
+	}
+	d, err := c.Directory.Door(ctx, room)
+	if err != nil {
+		return err
+	}
+	change(&d)
+	return c.Directory.SetDoor(ctx, room, d)
+}
+
+func (r *Rooms) updateDoor(ctx context.Context, room string, change func(*Door)) error {
+	if c, ok := r.getCopy().Get(room); ok {
+		d := getRecordDoor(c)
+		if change(&d); r.getCopy().Update(room, func(c *roomcopy.Record) { setRecordDoor(c, d) }) {
+			return nil
+		}
 	}
 	if r.db == nil {
+		d, _ := r.Door(ctx, room) // from memory
+		change(&d)
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.doors[room] = d
 		return nil
 	}
-	number := map[bool]int64{true: 1}
-	if err := r.db.Update(ctx, func(tx *store.Tx) error {
-		_, err := tx.Exec(setDoor, room, number[d.Lobby], number[d.Locked], strings.Join(d.Barred, " "), string(d.Colleagues), string(d.History))
-		return err
-	}); err != nil {
+	err := refuseOutage(r.getCopy().MergeFirst(ctx, room))
+	if err == nil {
+		err = r.db.Update(ctx, func(tx *store.Tx) error {
+			stored, err := readDoor(tx, room)
+			if err != nil {
+				return err
+			}
+			d := stored
+			if change(&d); d.Door == stored.Door && slices.Equal(d.Barred, stored.Barred) {
+				return nil
+			}
+			return writeDoor(tx, room, d)
+		})
+	}
+	if err != nil {
 		return fmt.Errorf("signaling: access the admission policy: %w", err)
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
 	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -125,8 +126,8 @@ func (s roomSync) ReadRooms(ctx context.Context, rooms []string) (result roomcop
 	return result, nil
 }
 
-// MergeRoom implements roomcopy.Database. Closures, removals, resets and stronger encryption always
-// apply. Any other change applies unless the database has one of its own.
+// MergeRoom implements roomcopy.Database. Closures, removals and resets always apply. Any other change
+// applies unless the other side has a stricter one, or a meeting with stricter rules.
 func (s roomSync) MergeRoom(ctx context.Context, e roomcopy.Entry) error {
 	return s.db.Update(ctx, func(tx *store.Tx) error {
 		records, err := readRecords(tx, []string{e.Room})
@@ -136,27 +137,74 @@ func (s roomSync) MergeRoom(ctx context.Context, e roomcopy.Entry) error {
 				_, err = tx.Exec(q, args...)
 			}
 		}
-		admission, known := stored.Admission, strings.Fields(base.Barred+" "+stored.Barred)
-		if admission == base.Admission {
-			admission = site.Admission
+		door, isNew := mergeDoors(e, stored, hashRegion(s.svc.cfg.getRoomCopy().GetRegion()))
+		if err == nil {
+			err = writeDoor(tx, e.Room, door)
 		}
-		removed := slices.DeleteFunc(strings.Fields(site.Barred), func(entry string) bool { return slices.Contains(known, entry) })
-		barred := strings.Join(appendBarred(strings.Fields(stored.Barred), removed...), " ")
-		executeIf(admission != stored.Admission || len(removed) > 0, setDoor, e.Room, number[admission.Lobby], number[admission.Locked], barred, admission.Colleagues, admission.History)
 
-		before, policy, current := getRecordPolicy(base), getRecordPolicy(site), getRecordPolicy(stored)
-		executeIf(policy != before && (current == before || policy.rank() > current.rank()), setEncryption, e.Room, site.Encryption, number[site.ZeroTrust])
+		fallback := s.svc.cfg.DefaultEncryption
+		before, policy, current := cmp.Or(getRecordPolicy(base), fallback), cmp.Or(getRecordPolicy(site), fallback), cmp.Or(getRecordPolicy(stored), fallback)
+		changed := getRecordPolicy(site) != getRecordPolicy(base)
+		executeIf(changed && current == before || (changed || isRunningAtSite(site) && isNew) && policy.rank() > current.rank(),
+			setEncryption, e.Room, string(policy.Level), number[policy.ZeroTrust])
 
 		origin := getRecordOrigin(site).merge(getRecordOrigin(stored))
 		executeIf(e.Created || origin != getRecordOrigin(stored), upsertOrigin, e.Room, number[origin.guarded], origin.organization, origin.application)
 		executeIf(site.Owner != base.Owner && cmp.Or(stored.Owner, stored.Space) == "", mergeOwnership, e.Room, site.Owner, site.Space, site.Unlisted)
 		executeIf(site.Links > stored.Links, upsertLinks, e.Room, site.Links)
-		executeIf(site.FirstEpoch > stored.FirstEpoch || stored.LastEpoch == 0, upsertMeeting, e.Room, site.FirstEpoch, site.LastEpoch, site.Phase, site.EndsAtMs)
+		executeIf(isNew && site.FirstEpoch > stored.FirstEpoch || stored.LastEpoch == 0, upsertMeeting, e.Room, site.FirstEpoch, site.LastEpoch, site.Phase, site.EndsAtMs, 0)
 		executeIf(site.Closure != base.Closure, closeWithReason, e.Room, store.Micros(time.Now()), reasonClosed)
 		executeIf(site.CodeExpires != base.CodeExpires, mergeCode, site.Code, e.Room, site.CodeExpires)
 		executeIf(site.Code == stored.Code && site.CodeExpires > stored.CodeExpires, extend, site.CodeExpires, e.Room)
 		return err
 	})
+}
+
+// mergeDoors returns the admission policy after a cut, with a record of each side's rules. It reports false,
+// and leaves the rules alone, if another node of the site has stored the same changes.
+func mergeDoors(e roomcopy.Entry, stored roomcopy.Record, region string) (merged Door, isNew bool) {
+	base, site, center := getRecordDoor(e.Base), getRecordDoor(e.Record), getRecordDoor(stored)
+	own := removal.Side{Region: region, SinceMs: e.ReadAtMs, UntilMs: time.Now().UnixMilli()}
+	other := own
+	own.IsSite, own.FirstEpoch, own.Running = true, e.Record.FirstEpoch, isRunningAtSite(e.Record)
+	other.FirstEpoch = stored.FirstEpoch
+	siteCounts, centerCounts := own.Running || site.Door != base.Door, center.Door != base.Door
+	if merged = center; siteCounts {
+		setSideRules(&own, site.Door)
+	}
+	if centerCounts { // otherwise a meeting of that side adds its rules itself
+		setSideRules(&other, center.Door)
+	}
+	merged.changeRemovals(func(list *removal.List) {
+		list.Merge(site.parseRemovals(), base.parseRemovals())
+		if isNew = !list.HasSide(own); isNew {
+			list.AddSide(own)
+			list.AddSide(other)
+		}
+	})
+	switch {
+	case isNew && siteCounts && centerCounts:
+		merged.Door = selectStricter(center.Door, site.Door)
+	case isNew && siteCounts:
+		merged.Door = site.Door
+	}
+	return merged, isNew
+}
+
+// isRunningAtSite reports whether the site has a meeting in the room, or one to which its clients will return.
+func isRunningAtSite(r roomcopy.Record) bool {
+	m := getRecordMeeting(r)
+	m.expire()
+	return r.Met && (m.phase == meetingRunning || m.phase == meetingInterrupted)
+}
+
+// ApplyRooms implements roomcopy.Database.
+func (s roomSync) ApplyRooms(ctx context.Context, rooms map[string]roomcopy.Record) {
+	for id, stored := range rooms {
+		if r := s.svc.room(id); r != nil {
+			_ = r.admission.merge.apply(ctx, stored) // repeated after the next read
+		}
+	}
 }
 
 // EndRevokedSessions implements roomcopy.Database.
@@ -168,10 +216,24 @@ func (s roomSync) EndRevokedSessions(ctx context.Context) {
 	for _, r := range rooms {
 		sweeps.Go(func() {
 			r.admission.owner.enforce(ctx)
-			r.admission.access.sweep(ctx)
+			_ = r.admission.merge.refresh(ctx) // each join repeats it
+			r.admission.sweep(ctx)
 		})
 	}
 	sweeps.Wait()
+}
+
+func getRecordDoor(r roomcopy.Record) Door {
+	return Door{wire.Door{Lobby: r.Lobby, Locked: r.Locked, Colleagues: wire.ColleagueAdmission(r.Colleagues), History: wire.ChatHistory(r.History)}, strings.Fields(r.Barred)}
+}
+
+func setRecordDoor(r *roomcopy.Record, d Door) {
+	r.Admission = roomcopy.Admission{Lobby: d.Lobby, Locked: d.Locked, Colleagues: string(d.Colleagues), History: string(d.History)}
+	r.Barred = strings.Join(d.Barred, " ")
+}
+
+func getRecordMeeting(r roomcopy.Record) meetingRecord {
+	return meetingRecord{firstEpoch: r.FirstEpoch, lastEpoch: r.LastEpoch, phase: meetingPhase(r.Phase), endsAtMs: r.EndsAtMs}
 }
 
 func getRecordPolicy(r roomcopy.Record) EncryptionPolicy {

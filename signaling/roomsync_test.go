@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -45,7 +46,7 @@ func TestSiteChangesAreMerged(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		ctx, db, ids, dir := t.Context(), storetest.Open(t, e.Fresh(t), Domain), id.NewRooms([32]byte{1}), t.TempDir()
 		center, site := NewRooms(ids, db), NewRooms(ids, db)
-		link, tasks := &siteLink{roomSync: roomSync{db: center.db.Monitor}}, run.NewGroup(ctx)
+		link, tasks := &siteLink{roomSync: roomSync{svc: &Service{cfg: Config{Directory: site}}, db: center.db.Monitor}}, run.NewGroup(ctx)
 		t.Cleanup(func() { _ = tasks.Stop() })
 		restart := func(lifetime time.Duration) {
 			_ = tasks.Stop()
@@ -100,7 +101,7 @@ func TestSiteChangesAreMerged(t *testing.T) {
 		labmust.Eventually(t, func() error {
 			got := labmust.Get(link.ReadRooms(ctx, []string{both, one, closed, created}))(t).Rooms
 			if slices.Contains([]bool{
-				got[both].Locked, got[both].Barred == "center site", got[both].Encryption == "required",
+				got[both].Locked, strings.HasSuffix(got[both].Barred, " center site"), got[both].Encryption == "required",
 				!got[one].Lobby, got[one].Encryption == "required", got[closed].Closure == reasonClosed,
 				got[created].Lobby, got[created].Guarded, got[created].Code == code,
 			}, false) {

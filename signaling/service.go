@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -25,6 +26,7 @@ type Service struct {
 	counters counters
 	lives    lives
 	viewers  atomic.Int64 // of all rooms, now
+	stopped  atomic.Bool  // stopping, for those who hold a room's lock
 
 	declarations declarations
 	access       accessStore
@@ -128,6 +130,7 @@ func (s *Service) Stop(reason string, retryAfter time.Duration) {
 		return
 	}
 	s.stopping = true
+	s.stopped.Store(true)
 	s.retryAfterMs = int(retryAfter / time.Millisecond)
 	if len(s.links) == 0 {
 		close(s.idle)
@@ -350,7 +353,7 @@ func (s *Service) Remove(room, participant string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	if refusal := r.admission.removeParticipant(ctx, sess, wire.RemovedByAdmin); refusal != nil {
+	if refusal := r.admission.removeParticipant(ctx, sess, removal.ByAdmin); refusal != nil {
 		return refusal
 	}
 	return r.output.awaitCommit(ctx)

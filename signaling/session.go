@@ -1,10 +1,8 @@
 package signaling
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
-	"crypto/subtle"
 	"log/slog"
 	"slices"
 	"time"
@@ -12,6 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -45,6 +44,9 @@ type Session struct {
 	breakoutID string
 	captions   sessionCaptions
 
+	resumeID  int64 // of the latest resume that succeeded
+	confirmed bool  // the client has shown that it received join.ok
+
 	seated  bool
 	ended   bool
 	link    *Link // nil while disconnected
@@ -59,7 +61,7 @@ type Session struct {
 func newSession(r *room, p Principal, name, client, remote string) *Session {
 	cfg := &r.svc.cfg
 	sess := &Session{
-		svc: r.svc, room: r, id: newSessionID(r.id), participant: sfu.ParticipantID(id.New("p_")),
+		svc: r.svc, room: r, id: newSessionID(r.id, findTokens(cfg.Passes) != nil), participant: sfu.ParticipantID(id.New("p_")),
 		principal: p, name: name, client: client, remote: remote, since: time.Now(),
 		limiter:          rate.NewLimiter(rate.Limit(cfg.RequestsPerSecond), cfg.RequestBurst),
 		roomEventLimiter: rate.NewLimiter(roomEventsPerSecond, roomEventBurst),
@@ -100,7 +102,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	p, room, refusal := s.authenticate(ctx, r.Token, r.Pass)
+	p, room, refusal := s.authenticate(ctx, r.Token, r.Pass, r.Rejoin)
 	if refusal != nil {
 		return refusal
 	}
@@ -134,6 +136,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 		return refusal
 	}
 	sess := newSession(room, p, name, r.Client, l.remote)
+	terms.secret = s.cfg.issueResumeToken(sess.id, terms.bound)
 	sess.resume, sess.media.dataAllowed = sha256.Sum256([]byte(terms.secret)), terms.data
 	terms.e2ee = r.E2EE == wire.E2EEVersion
 	cause := wire.FallbackClient
@@ -186,10 +189,11 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 		sess.end(ending{})
 		<-sess.gone
 		s.unregister(sess)
-		return room.refuseEntry()
+		return room.refuseEntry(sess)
 	}
 	l.session = sess
 	s.joined(l)
+	room.admission.merge.noteCut()
 	room.breakouts.restoreAssignment(ctx, sess)
 	replaceEncoders(sess)
 	s.counters.joins.Add(1)
@@ -200,7 +204,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 
 // authenticate verifies a join token and an optional rejoin token. On success the caller holds a
 // reference to the room.
-func (s *Service) authenticate(ctx context.Context, token, pass string) (Principal, *room, *wire.Error) {
+func (s *Service) authenticate(ctx context.Context, token, pass string, automatic bool) (Principal, *room, *wire.Error) {
 	p, err := s.cfg.Auth.Seat(ctx, token)
 	if err != nil {
 		return p, nil, s.public(err, "verify the token")
@@ -215,20 +219,17 @@ func (s *Service) authenticate(ctx context.Context, token, pass string) (Princip
 	if refusal != nil {
 		return p, nil, refusal
 	}
-	if refusal := r.admission.admitApplication(ctx, &p); refusal != nil {
+	if refusal = r.admission.applyRejoinToken(ctx, &p, pass, automatic); refusal == nil {
+		refusal = r.admission.admitApplication(ctx, &p)
+	}
+	if refusal == nil && p.telephone.is {
+		p.telephone, refusal = findSponsor(r, p, pass != "")
+	}
+	if refusal != nil {
 		s.exit(r)
 		return p, nil, refusal
 	}
-	r.admission.applyRejoinToken(ctx, &p, pass)
-	if p.telephone.is {
-		if refusal = checkTelephonePass(ctx, r, pass); refusal == nil {
-			p.telephone, refusal = findSponsor(r, p, pass != "")
-		}
-		if refusal != nil {
-			s.exit(r)
-			return p, nil, refusal
-		}
-	}
+	r.admission.inheritStarter(&p)
 	if err = s.cfg.Policy.Join(ctx, p); err != nil {
 		s.exit(r)
 		return p, nil, s.public(err, "check the permission to join")
@@ -246,6 +247,7 @@ func (s *Service) authenticate(ctx context.Context, token, pass string) (Princip
 type terms struct {
 	secret string // that resume needs
 	pass   string
+	bound  credential.Credential // of the rejoin token
 	ice    []wire.ICEServer
 	data   bool // may have data channels
 	e2ee   bool // supports end-to-end encryption
@@ -259,10 +261,12 @@ func (s *Service) terms(ctx context.Context, r *room, p Principal) (t terms, ref
 	if t.ice, err = s.cfg.ICE.For(ctx, p); err != nil {
 		return t, s.public(err, "find ICE servers")
 	}
+	r.mu.Lock()
+	t.bound = r.admission.access.bind(p.credential)
+	r.mu.Unlock()
 	if t.pass, err = r.admission.access.issueRejoinToken(ctx, p.pass, p.credential); err != nil {
 		return t, s.public(err, "issue a rejoin token")
 	}
-	t.secret = id.Secret()
 	return t, nil
 }
 
@@ -276,30 +280,8 @@ func (sess *Session) reserve(cause wire.FallbackKind, percResource string) *wire
 	r := sess.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if sess.principal.telephone.is { // its refusals precede those for other clients
-		if refusal := r.admission.checkEntry(sess.principal); refusal != nil {
-			return refusal
-		}
-	}
-	if refusal := r.encryption.checkPERC(percResource, sess.principal.Role); refusal != nil {
-		return refusal
-	}
-	if cause != "" { // first, so that no client waits in the lobby only to be refused
-		if refusal := r.encryption.group.CheckCause(cause); refusal != nil {
-			return refusal
-		}
-	}
-	refusal := r.admission.checkEntry(sess.principal)
-	if refusal == nil || refusal.Code == wire.InLobby { // the guard's reason says more
-		refusal = cmp.Or(r.admission.guard.checkCause(sess.principal, cause), refusal)
-	}
-	if refusal != nil {
-		return refusal
-	}
-	if len(r.members) >= sess.svc.cfg.Participants {
-		return &wire.Error{
-			Code: wire.RoomFull, Message: "the room is full", Hint: "try again after a participant has left", RetryAfterMs: 10000,
-		}
+	if v := r.admission.decide(admissionRequest{way: wayJoin, principal: &sess.principal, fallback: cause, perc: percResource}); v.refusal != nil {
+		return v.refusal
 	}
 	r.members[sess.participant], r.encryption.percResource = sess, percResource
 	if cause != "" {
@@ -368,46 +350,6 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	return true
 }
 
-// resume takes the seat back for a new link. On success the reply and the missed events are queued.
-func (s *Service) resume(l *Link, reqID int64, r *wire.Resume) *wire.Error {
-	if r.Version != wire.Version {
-		return wrongVersion()
-	}
-	cutOff := s.cfg.getRoomCopy().IsCutOff()
-	s.mu.Lock()
-	sess := s.sessions[r.Session]
-	room, _ := RoomOfSession(r.Session)
-	moving := s.transfers.isMoving(room, cutOff)
-	s.mu.Unlock()
-	if sess == nil && moving {
-		return refuseMoved()
-	}
-	sum := sha256.Sum256([]byte(r.ResumeToken))
-	if sess == nil || subtle.ConstantTimeCompare(sum[:], sess.resume[:]) != 1 {
-		return sessionGone()
-	}
-	old, missed, refusal := sess.takeOver(l, reqID, r.LastSeq)
-	if refusal != nil {
-		if refusal.Code == wire.SessionGone { // the client joins anew: do not leave its ghost in the room
-			sess.end(ending{reason: wire.LeftExpired, code: wire.CloseExpired, text: "cannot be resumed"})
-		}
-		return refusal
-	}
-	if old != nil {
-		old.shut(wire.CloseTakenOver, "resumed by another connection")
-	}
-	l.session = sess
-	s.joined(l)
-	s.counters.resumes.Add(1)
-	s.log.Info("signaling: session resumed", slog.String("room", sess.room.id), slog.String("participant", string(sess.participant)),
-		slog.Int("missed", missed), slog.Bool("takeover", old != nil), slog.String("remote", l.remote))
-	return nil
-}
-
-func sessionGone() *wire.Error {
-	return refuse(wire.SessionGone, "the session does not exist or can no longer be resumed", "join again")
-}
-
 func (sess *Session) takeOver(l *Link, reqID, lastSeq int64) (old *Link, missed int, refusal *wire.Error) {
 	r := sess.room
 	r.mu.Lock()
@@ -418,6 +360,10 @@ func (sess *Session) takeOver(l *Link, reqID, lastSeq int64) (old *Link, missed 
 	if sess.ended {
 		return nil, 0, sessionGone()
 	}
+	// Request IDs grow, so the client has abandoned this attempt. Only one that counts per connection sends ID 1.
+	if 1 < reqID && reqID < sess.resumeID {
+		return nil, 0, refuse(wire.Conflict, "a later attempt has resumed the session", "use increasing request ids")
+	}
 	if lastSeq < 0 || lastSeq > sess.events.last {
 		return nil, 0, refuse(wire.BadRequest, "field lastSeq: no such event was sent", "use the seq of the last event of this session")
 	}
@@ -426,6 +372,7 @@ func (sess *Session) takeOver(l *Link, reqID, lastSeq int64) (old *Link, missed 
 		return nil, 0, sessionGone()
 	}
 	old, sess.link, sess.remote = sess.link, l, l.remote
+	sess.resumeID, sess.confirmed = reqID, true
 	shownAbsent := sess.expiry != nil && !sess.expiry.hidden
 	if sess.expiry != nil {
 		sess.expiry.stop() // if it has fired, the next lines stop it

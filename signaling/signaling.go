@@ -84,8 +84,9 @@ type Principal struct {
 
 	application *apptoken.Session // nil unless an application signed the token; never changes
 
-	credential credential.Credential
-	rejoined   bool // it presented a valid rejoin token; used only during the join
+	credential   credential.Credential
+	rejoined     bool   // it presented a valid rejoin token; used only during the join
+	rejoinedWith string // the ID of that token
 }
 
 // Person returns an id that is the same for all consecutive sessions of one person in the room, and

@@ -195,6 +195,7 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 	if refusal != nil {
 		return nil, nil, refusal
 	}
+	room.admission.admitNewcomer(&p)
 	if refusal := cmp.Or(room.admission.admitApplication(ctx, &p), permitSources(p.application, sources(r.Offer.Sections, r.Screen)...)); refusal != nil {
 		s.exit(room)
 		return nil, nil, refusal
@@ -233,8 +234,9 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 		sess.end(ending{})
 		<-sess.gone
 		s.unregister(sess)
-		return nil, nil, room.refuseEntry()
+		return nil, nil, room.refuseEntry(sess)
 	}
+	room.admission.merge.noteCut()
 	replaceEncoders(sess)
 	s.counters.ingests.Add(1)
 	s.log.Info("signaling: stream started", slog.String("room", room.id), slog.String("participant", string(sess.participant)),

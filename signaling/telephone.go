@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
@@ -89,13 +88,15 @@ func verifyTelephoneToken(t *Tokens, text string) (Principal, bool) {
 	if strings.HasPrefix(c.ID, streamtoken.CaptionsPrefix) {
 		role = wire.RoleCaptioner
 	}
-	return Principal{
+	p := Principal{
 		Room: c.Room, Role: role, ID: c.ID,
 		admitted:    c.Subject != "" || c.Role == string(wire.RoleHost) || strings.HasPrefix(c.ID, streamtoken.StreamOutPrefix),
 		telephone:   telephone{is: true, sponsor: c.Subject, admission: c.Device},
 		application: apptoken.DecodeSession(c.Scope), Metadata: c.Metadata,
 		credential: credential.FromClaims(c),
-	}, err == nil
+	}
+	p.credential.Subject, p.credential.Admission = apptoken.HashSubject(p.getSubject()), credential.ParseAdmission(c.Name)
+	return p, err == nil
 }
 
 // FindDialIn returns how telephones reach the meetings of a Service that is served at hostname.
@@ -179,30 +180,13 @@ func findSponsor(r *room, p Principal, rejoining bool) (telephone, *wire.Error) 
 	return t, nil
 }
 
-// checkTelephonePass refuses a telephone that a host removed, or whose meeting ended, while it had no
-// connection. A person would see that and decide to join again, but a gateway rejoins by itself.
-func checkTelephonePass(ctx context.Context, r *room, text string) *wire.Error {
-	if text == "" {
-		return nil
-	}
-	pass, err := r.svc.cfg.Passes.Pass(ctx, text, r.id)
-	earlier := credential.FromClaims(readClaims(r.svc.cfg.Passes, text, token.Pass))
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	// A change of role revokes only the token's ID.
-	if pass.ID = pass.Holder; err == nil && (r.admission.policy.bars(pass) || r.admission.access.findEnd(earlier) == grant.MeetingEnded) {
-		return refuse(wire.RoomClosed, "a host has removed the telephone or ended its meeting", "")
-	}
-	return nil
-}
-
 // endPreviousSessions ends the session that a join replaces: that of its rejoin token, or that of
 // the same job of the streaming connector. It reports whether a telephone call continues, and takes
 // the room's lock.
 func endPreviousSessions(r *room, p Principal) (resuming bool) {
 	r.mu.Lock()
 	previous := slices.DeleteFunc(slices.Clone(r.seated), func(sess *Session) bool {
-		return sess.principal.Person() != p.Person() && !p.replacesJob(sess.principal)
+		return !p.replacesSession(sess) && !p.replacesJob(sess.principal)
 	})
 	r.mu.Unlock()
 	resuming = len(previous) > 0 && p.telephone.is && !p.isStreaming()
@@ -210,6 +194,12 @@ func endPreviousSessions(r *room, p Principal) (resuming bool) {
 		sess.end(ending{reason: wire.LeftLeave, code: wire.CloseTakenOver, text: "replaced by another session", resuming: resuming})
 	}
 	return resuming
+}
+
+// replacesSession reports whether a session is the same person's, perhaps with another role.
+func (p Principal) replacesSession(sess *Session) bool {
+	old := &sess.principal
+	return old.Person() == p.Person() || p.isPerson() && old.isPerson() && old.credential.Admission.Person == p.credential.Admission.Person
 }
 
 // checkTelephone returns the reason why the meeting's encryption keeps a telephone out, or nil. The

@@ -79,7 +79,7 @@ func (l *roomViewerLink) create(host *Session, id string) *wire.Error {
 	if !r.retain() { // the reference of the roster entry
 		return refuseMoved()
 	}
-	a, refusal := l.openAudience(host, id)
+	a, refusal := l.openAudience(host, id, r.admission.merge.noteCut())
 	if refusal != nil {
 		r.svc.exit(r)
 		return refusal
@@ -89,7 +89,7 @@ func (l *roomViewerLink) create(host *Session, id string) *wire.Error {
 	return nil
 }
 
-func (l *roomViewerLink) openAudience(host *Session, id string) (*audience, *wire.Error) {
+func (l *roomViewerLink) openAudience(host *Session, id string, cutOff bool) (*audience, *wire.Error) {
 	r := l.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -107,6 +107,7 @@ func (l *roomViewerLink) openAudience(host *Session, id string) (*audience, *wir
 	sess := r.broadcast.newRosterEntry()
 	sess.participant = sfu.ParticipantID(id)
 	sess.principal.credential = r.admission.access.bind(host.principal.credential)
+	sess.principal.credential.Admission = r.admission.renewAdmission(host.principal.credential.Admission, cutOff)
 	r.broadcast.startAudience(sess)
 	link.Create(id, string(host.participant), time.Now())
 	r.encryption.schedule()

@@ -26,7 +26,12 @@ const (
 	RoomLocked         Code = "room_locked"         // a host has locked the room
 	Misdirected        Code = "misdirected"         // accounts are served at another address of this appliance
 	Unavailable        Code = "unavailable"         // the server is overloaded, or its database or the meeting's node is unreachable; see retryAfterMs
+	ParticipantRemoved Code = "removed"             // an automatic rejoin of a participant that was removed or revoked
+	MeetingEnded       Code = "meeting_ended"       // an automatic rejoin of a meeting that has ended
 )
+
+// CauseReplaced is the cause of a conflict for an automatic rejoin that another has overtaken.
+const CauseReplaced = "replaced"
 
 // Values returns the known codes.
 func (Code) Values() []string {
@@ -34,7 +39,7 @@ func (Code) Values() []string {
 		string(BadRequest), string(UnsupportedVersion), string(Unauthorized), string(TokenExpired), string(Forbidden),
 		string(RoomClosed), string(RoomFull), string(NotFound), string(TooLarge), string(RateLimited), string(TooMany),
 		string(Conflict), string(StaleOffer), string(SessionGone), string(Internal), string(UnsupportedCodec),
-		string(InLobby), string(RoomLocked), string(Misdirected), string(Unavailable),
+		string(InLobby), string(RoomLocked), string(Misdirected), string(Unavailable), string(ParticipantRemoved), string(MeetingEnded),
 	}
 }
 
@@ -47,6 +52,8 @@ type Error struct {
 	Hint string `json:"hint"`
 	// Milliseconds to wait before retrying; 0 if a retry is pointless or needs no delay.
 	RetryAfterMs int `json:"retryAfterMs"`
+	// For an automatic rejoin: with the code removed, as in the removed event; with conflict, replaced.
+	Cause string `json:"cause,omitempty"`
 }
 
 // Error implements error.

@@ -150,6 +150,8 @@ type Speaker struct {
 // Recording reports that a recording has started or ended.
 type Recording struct {
 	Recording RecordingState `json:"recording"`
+	// The recording was stopped because the host that started it was removed or revoked.
+	StarterRemoved bool `json:"starterRemoved,omitempty"`
 }
 
 // RecordingState is the recording status of a meeting. Clients must show an indicator while it is

@@ -12,6 +12,9 @@ type Join struct {
 	// Rejoin token from the lobby event or an earlier join.ok. It skips the lobby and restores the
 	// earlier role.
 	Pass string `json:"pass,omitempty" limit:"2048 bytes"`
+	// The client joins again by itself, after losing the session of pass. If its participant was removed
+	// or its meeting has ended, it gets removed or meeting_ended instead of joining as a newcomer.
+	Rejoin bool `json:"rejoin,omitempty"`
 	// Tracks to publish immediately. The first offer has an m-section for each, in this order.
 	Publish []Publication `json:"publish,omitempty" limit:"8 items"`
 	// Request data channels. The first offer has an m-section for them if the server supports and

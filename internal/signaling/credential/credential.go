@@ -31,6 +31,8 @@ type Credential struct {
 	Meeting Meeting `json:"-"`
 	// Subject is the hash of the subject of an application's token. Neither derived tokens nor Code have it.
 	Subject string `json:"-"`
+	// Admission is set once a room has decided. Neither AddTo nor Code has it.
+	Admission Admission `json:"-"`
 }
 
 // Meeting ties a token to one meeting of its room.

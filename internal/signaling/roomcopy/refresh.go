@@ -29,7 +29,7 @@ const (
 
 // New reads the copies from the disk, which reports their problems itself.
 func New(cfg Config) *Copy {
-	c := &Copy{cfg: cfg, wake: make(chan struct{}, 1), entries: map[string]*Entry{}}
+	c := &Copy{cfg: cfg, wake: make(chan struct{}, 1), merging: make(chan struct{}, 1), entries: map[string]*Entry{}}
 	c.allAt, _ = cfg.Disk.Read(allName, &c.all)
 	if c.all.NeedsChanges && len(cfg.Disk.List(changesName)) == 0 { // it may have had closures and removals
 		cfg.Disk.ReportMissing(changesName)
@@ -115,12 +115,13 @@ func (c *Copy) refreshActive(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	defer c.cfg.Database.ApplyRooms(ctx, current.Rooms)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.synced = true
 	for room, r := range current.Rooms {
-		if e := c.entries[room]; e != nil && !e.isChanged() {
-			e.Base, e.Record, e.Members, e.Version = r, r, current.Spaces[r.Space], began.UnixMicro()
+		if e := c.entries[room]; e != nil && !e.isChanged() && e.ReadAtMs <= began.UnixMilli() { // or a merge has overtaken the read
+			e.Base, e.Record, e.Members, e.Version, e.ReadAtMs = r, r, current.Spaces[r.Space], began.UnixMicro(), began.UnixMilli()
 		}
 	}
 	return nil
@@ -128,18 +129,62 @@ func (c *Copy) refreshActive(ctx context.Context) error {
 
 func (c *Copy) mergeChanges(ctx context.Context, changed []Entry) error {
 	slices.SortFunc(changed, func(a, b Entry) int { return b.activeAt.Compare(a.activeAt) })
-	for i, merged := range changed {
-		if err := c.cfg.Database.MergeRoom(ctx, merged); err != nil {
+	for i, e := range changed {
+		if err := c.mergeEntry(ctx, e.Room); err != nil {
 			return err
 		}
 		if i == 0 {
 			defer c.saveChanges()
 		}
-		c.mu.Lock()
-		e := c.entries[merged.Room]
-		e.Base, e.Created, e.activeAt = merged.Record, false, time.Now()
-		c.mu.Unlock()
 	}
+	return nil
+}
+
+// HasChanges reports whether the site has changed or used a room during a cut, and the database lacks that.
+func (c *Copy) HasChanges(room string) bool {
+	if c == nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := c.entries[room]
+	return e != nil && e.isChanged()
+}
+
+// MergeFirst stores the site's changes of one room now, if there are any.
+func (c *Copy) MergeFirst(ctx context.Context, room string) error {
+	if !c.HasChanges(room) {
+		return nil
+	}
+	err := c.mergeEntry(ctx, room)
+	if err == nil {
+		c.saveChanges()
+	}
+	return err
+}
+
+func (c *Copy) mergeEntry(ctx context.Context, room string) error {
+	select {
+	case c.merging <- struct{}{}:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	defer func() { <-c.merging }()
+	c.mu.Lock()
+	e := c.entries[room]
+	if e == nil || !e.isChanged() {
+		c.mu.Unlock()
+		return nil
+	}
+	merged, began := *e, time.Now()
+	c.mu.Unlock()
+	if err := c.cfg.Database.MergeRoom(ctx, merged); err != nil {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e.Base, e.Created, e.ReadAtMs, e.activeAt = merged.Record, false, max(began.UnixMilli(), merged.ReadAtMs+1), time.Now()
+	e.Base.Met, e.Record.Met = false, false
 	return nil
 }
 

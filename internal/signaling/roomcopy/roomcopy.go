@@ -42,6 +42,8 @@ type Record struct {
 	HasOrigin, Guarded, ZeroTrust, Unlisted, Scheduled bool   `json:",omitzero"`
 	Links, FirstEpoch, LastEpoch, Phase, EndsAtMs      int64  `json:",omitzero"`
 	CodeExpires                                        int64  `json:",omitzero"`
+	// Met is no column. It reports that the room had a meeting at the site while that was cut off.
+	Met bool `json:",omitzero"`
 }
 
 // Snapshot is a part of the database. It lacks the rooms of a space whose members are unknown.
@@ -58,6 +60,7 @@ type Entry struct {
 	Base, Record Record // as in the database, and with the site's changes
 	Members      ownerlink.Members
 	Version      int64 // the time of the read or change, in microseconds; 0: not read yet
+	ReadAtMs     int64 // when Base was read or merged, which is before any later cut
 	Created      bool  // at the site
 	Active       bool  // in an exchange: the sender has participants there
 
@@ -74,6 +77,8 @@ type Database interface {
 	ReadRooms(ctx context.Context, rooms []string) (Snapshot, error)
 	// MergeRoom stores the site's changes. It can be repeated.
 	MergeRoom(ctx context.Context, e Entry) error
+	// ApplyRooms passes rooms that were just read to the meetings of this node.
+	ApplyRooms(ctx context.Context, rooms map[string]Record)
 	// EndRevokedSessions returns once no meeting of this node has a session whose access has ended.
 	EndRevokedSessions(ctx context.Context)
 }
@@ -87,6 +92,7 @@ type Keeper interface {
 // Config configures [New].
 type Config struct {
 	Database   Database
+	Region     string
 	Disk       *localcopy.Dir // nil: no autonomy
 	IsCutOff   func() bool
 	HasMeeting func(room string) bool
@@ -97,9 +103,10 @@ type Config struct {
 
 // Copy is safe for concurrent use. A nil Copy knows no room.
 type Copy struct {
-	cfg    Config
-	wake   chan struct{}
-	saving sync.Mutex // taken before mu
+	cfg     Config
+	wake    chan struct{}
+	saving  sync.Mutex    // taken before mu
+	merging chan struct{} // semaphore: one merge at a time
 
 	mu      sync.Mutex
 	entries map[string]*Entry
@@ -110,6 +117,14 @@ type Copy struct {
 
 // IsCutOff reports whether the site is cut off.
 func (c *Copy) IsCutOff() bool { return c != nil && c.cfg.IsCutOff() }
+
+// GetRegion returns the region of this node.
+func (c *Copy) GetRegion() string {
+	if c == nil {
+		return ""
+	}
+	return c.cfg.Region
+}
 
 // CanServe reports whether this node may open any room from the copy.
 func (c *Copy) CanServe() bool {
@@ -146,7 +161,7 @@ func (c *Copy) findEntry(room string, cutOff bool) *Entry {
 		return e
 	}
 	if r, known := c.all.Rooms[room]; known && c.isAutonomous() {
-		return &Entry{Room: room, Base: r, Record: r, Members: c.all.Spaces[r.Space]}
+		return &Entry{Room: room, Base: r, Record: r, Members: c.all.Spaces[r.Space], ReadAtMs: c.allAt.UnixMilli()}
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ type Job struct {
 	// Application and Metadata are from the token with which an application admitted an encoder.
 	Application *apptoken.Session
 	Metadata    string
-	// Credential is that of the token with which the job was requested.
+	// Credential is that of the token with which the job was requested. A stream out ends with its Admission.
 	Credential credential.Credential
 }
 
@@ -51,7 +51,7 @@ func Issue(signer *token.Signer, job Job) (string, error) {
 		prefix = CaptionsPrefix
 	}
 	return signer.Sign(job.Credential.AddTo(token.Claims{
-		Audience: token.Telephone, Room: job.Room, Role: string(wire.RoleParticipant), ID: prefix + job.ID,
+		Audience: token.Telephone, Room: job.Room, Role: string(wire.RoleParticipant), ID: prefix + job.ID, Name: job.Credential.Admission.Format(),
 		Subject: job.Host, Device: job.Admission, Expires: time.Now().Add(lifetime), Scope: job.Application.Encode(), Metadata: job.Metadata,
 	}))
 }

@@ -53,6 +53,11 @@ export interface JoinRequest {
    * 2048 bytes.
    */
   pass?: string;
+  /**
+   * The client joins again by itself, after losing the session of pass. If its participant was removed or its meeting
+   * has ended, it gets removed or meeting_ended instead of joining as a newcomer.
+   */
+  rejoin?: boolean;
   /** Tracks to publish immediately. The first offer has an m-section for each, in this order. At most 8 items. */
   publish?: Publication[];
   /** Request data channels. The first offer has an m-section for them if the server supports and permits them. */
@@ -1370,6 +1375,8 @@ export interface WireError {
   hint: string;
   /** Milliseconds to wait before retrying; 0 if a retry is pointless or needs no delay. */
   retryAfterMs: number;
+  /** For an automatic rejoin: with the code removed, as in the removed event; with conflict, replaced. */
+  cause?: string;
 }
 
 /** Code is the stable identifier of an error. Programs should match the code, not the message or hint. */
@@ -1393,7 +1400,9 @@ export type Code =
   | "lobby"
   | "room_locked"
   | "misdirected"
-  | "unavailable";
+  | "unavailable"
+  | "removed"
+  | "meeting_ended";
 
 /** SetEncryptionOK confirms the policy. */
 export interface SetEncryptionOK {
@@ -1756,6 +1765,8 @@ export interface SpeakerEvent {
 export interface RecordingEvent {
   type: "recording";
   recording: RecordingState;
+  /** The recording was stopped because the host that started it was removed or revoked. */
+  starterRemoved?: boolean;
 }
 
 /**

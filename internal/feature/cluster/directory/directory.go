@@ -96,6 +96,9 @@ type Config struct {
 	FindRegion func(ctx context.Context, room string) (string, error)
 	// PlaceAtSite chooses the node of a new meeting while the site is cut off. A node with a region needs it.
 	PlaceAtSite func(room string, members []node.Info) (node.ID, error)
+	// MustMerge reports whether this node has changes of a room that the database lacks. Its meeting there
+	// then yields to no other.
+	MustMerge func(room string) bool
 	// Dial and Listener carry Protocol between authenticated nodes. Run closes the Listener.
 	Dial     func(ctx context.Context, to node.ID) (net.Conn, error)
 	Listener net.Listener
@@ -189,6 +192,8 @@ func (d *Directory) Update(o Ownership, owned bool) {
 // local meeting is the newer one, the row is rewritten to name it.
 func (d *Directory) resolveConflict(room string) {
 	switch own, lost, ok := d.table.findConflict(room); {
+	case lost && d.cfg.MustMerge != nil && d.cfg.MustMerge(room): // the other meeting must see its rules first
+		d.contested.push(own)
 	case lost:
 		d.conflicts.Add(1)
 		d.cfg.Log.Warn("abandoning a meeting: another node runs a newer one in the room", "room", room)

@@ -84,6 +84,7 @@ func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 		ExchangeHeartbeats: m.witness.ExchangeHeartbeats,
 		HasMorePeers:       m.witness.HasMorePeers,
 		PlaceAtSite:        r.site.placeRoom,
+		MustMerge:          func(room string) bool { return r.site.rooms.HasChanges(room) },
 		FindRegion:         cfg.Pins.FindRoomRegion,
 		Dial: func(ctx context.Context, to node.ID) (net.Conn, error) {
 			return r.Links.Dial(ctx, to, directory.Protocol)
@@ -91,6 +92,7 @@ func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 	})
 	r.Proxy = proxy.New(r.Links, r.directory)
 	r.Proxy.HasOutage, r.Proxy.MustWait = func() bool { return !cfg.Database.Available() }, r.site.mustWait
+	r.Proxy.Prepare = r.site.mergeBeforeLeaving
 	r.AddClusterTask("directory", r.directory.Run)
 	cfg.Rooms.SetEnvironment(signaling.RoomEnvironment{
 		Monitor: cfg.Database, HasMeeting: r.directory.HasMeeting,

@@ -139,10 +139,10 @@ func (r *Routing) findMeetingRoom(req *http.Request) (room string, ok bool) {
 	return r.cfg.RoomIDs.Parse(room)
 }
 
-// isRemoval reports whether an application asks to remove a participant. That opens a room without a
-// meeting, so that a concurrent join on another node cannot miss the removal.
+// isRemoval reports whether an application asks to remove a participant, or to end the meeting. That opens a
+// room without a meeting, so that a concurrent join on another node cannot miss it.
 func (r *Routing) isRemoval(req *http.Request) bool {
-	if !strings.HasSuffix(req.URL.Path, "/remove") {
+	if !strings.HasSuffix(req.URL.Path, "/remove") && !strings.HasSuffix(req.URL.Path, "/end") {
 		return false
 	}
 	_, err := apptoken.Keys{Signer: r.cfg.Tokens.Signer}.Authenticate(readCredentials(req))

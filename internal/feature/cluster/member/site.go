@@ -67,7 +67,7 @@ func (s *localSite) open(db roomcopy.Database) *roomcopy.Copy {
 	}
 	s.signaling = db
 	s.rooms = roomcopy.New(roomcopy.Config{
-		Database: db, Disk: r.cfg.Copies, IsCutOff: r.IsCutOff, HasMeeting: r.directory.HasMeeting, Log: r.log,
+		Database: db, Region: r.cfg.Settings.Cluster.Region, Disk: r.cfg.Copies, IsCutOff: r.IsCutOff, HasMeeting: r.directory.HasMeeting, Log: r.log,
 		Share: func(e roomcopy.Entry) { s.sendEntry(slices.Collect(maps.Keys(s.listPeers())), &e) },
 	})
 	s.share = proxy.NewProcedure(r.Proxy, "site-room", func(_ context.Context, e *roomcopy.Entry) (bool, error) {

@@ -27,6 +27,18 @@ func (s *localSite) mustWait(service string, entry node.ID, entryHasOutage bool)
 	return !entryHasOutage && n.Region != r.cfg.Settings.Cluster.Region
 }
 
+// mergeBeforeLeaving stores the site's changes of a room before a client reaches its meeting in another region,
+// so that the meeting has the site's rules before it admits the site's participants.
+func (s *localSite) mergeBeforeLeaving(ctx context.Context, service, room string, owner node.ID) error {
+	if service == serviceAdmin || !s.rooms.HasChanges(room) {
+		return nil
+	}
+	if n, _ := s.routing.Members.Get(owner); n.Region == s.routing.cfg.Settings.Cluster.Region {
+		return nil
+	}
+	return s.rooms.MergeFirst(ctx, room)
+}
+
 // catchUp applies the revocations of a cut, unless another one begins. A database or an identity service that
 // stays silent for siteSettleTime has an outage of its own, during which meetings stay open.
 func (s *localSite) catchUp(ctx context.Context) {

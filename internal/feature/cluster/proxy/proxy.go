@@ -82,6 +82,8 @@ type Proxy struct {
 	// entry node, which may be this one, has to be repeated later. Both may be replaced before the node serves.
 	HasOutage func() bool
 	MustWait  func(service string, entry node.ID, entryHasOutage bool) bool
+	// Prepare, if set, precedes each attempt to forward a request. An error fails the attempt.
+	Prepare func(ctx context.Context, service, room string, owner node.ID) error
 
 	links     *link.Endpoint
 	directory Directory
@@ -259,9 +261,14 @@ func (p *Proxy) deliver(ctx context.Context, service string, t Target, send func
 		}
 		if isLocal {
 			err = errMisdirected
-		} else if err = send(owner); err == nil {
-			p.requests.Add(1)
-			return true, nil
+		} else if p.Prepare != nil {
+			err = p.Prepare(ctx, service, t.Room, owner)
+		}
+		if err == nil {
+			if err = send(owner); err == nil {
+				p.requests.Add(1)
+				return true, nil
+			}
 		}
 		p.retries.Add(1)
 		if time.Since(start) >= retryTime {

@@ -4,9 +4,11 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/feature/recording/hostapi"
 	"github.com/sotto-edge/sotto/internal/feature/recording/streamlink"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
@@ -31,6 +33,8 @@ type hostRequest struct {
 	// Stream is an ID of the client's choice, with which it can continue the stream: see Resume.
 	Stream string `json:"stream"`
 	Resume bool   `json:"resume"`
+	// Pass is the host's rejoin token. The stream then ends when that participant is removed or revoked.
+	Pass string `json:"pass"`
 	// Participant and Admission ask for an encrypted stream, whose key follows in Order.
 	Participant string `json:"participant"`
 	Admission   string `json:"admission"`
@@ -107,7 +111,7 @@ func (m *Manager) serveHost(ctx context.Context, action string, host token.Claim
 	if action == "start" {
 		if started, err = m.start(ctx, request{
 			Room: host.Room, Destination: in.Destination, Key: in.Key, ID: in.Stream, Layout: in.Layout, Host: in.Participant, Admission: in.Admission, Resume: in.Resume,
-			Credential: credential.FromClaims(host),
+			Credential: m.deriveCredential(ctx, host, in.Pass),
 		}, host.ID); err != nil {
 			return out, err
 		}
@@ -128,4 +132,20 @@ func (m *Manager) serveHost(ctx context.Context, action string, host token.Claim
 		s.Detail, s.Node, s.Connector = "", "", "" // for the operator
 	}
 	return out, err
+}
+
+// deriveCredential returns the credential of a host's stream. Beside the host token, it ends with the
+// participant of the rejoin token, and with the signed-in caller.
+func (m *Manager) deriveCredential(ctx context.Context, host token.Claims, pass string) credential.Credential {
+	c, caller := credential.FromClaims(host), grant.GetCaller(ctx).Lineage
+	if claims := credential.ReadClaims(m.cfg.Tokens.Signer, pass, token.Pass); claims.Room == host.Room {
+		c.Admission = credential.ParseAdmission(claims.Name)
+	}
+	if c.Admission.AtMs == 0 && caller.Account != "" {
+		c.Admission = credential.Admission{User: credential.HashAccount(caller.Account), AtMs: time.Now().UnixMilli()}
+	}
+	if inherited, ok := c.Inherit(caller); ok {
+		return inherited
+	}
+	return c
 }

@@ -1,0 +1,390 @@
+package signaling
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	labmust "github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+var admissionSeeds = flag.Uint64("admission-seeds", 12, "histories of TestAdmissionModel")
+
+// modelSide is what one side of the cluster knows. Without a cut there is only the center.
+type modelSide struct {
+	*region
+	host    *modelUser
+	rules   wire.Door
+	meeting int
+	removed map[string]int // the step of a subject's last removal
+}
+
+// modelAdmission is one decision to let a user in.
+type modelAdmission struct {
+	user          string
+	step, meeting int
+	enteredAt     *modelSide // during the present cut
+	removed, void bool
+	carried       bool // its meeting ended at the center, but went on at the branch
+}
+
+type modelUser struct {
+	*visitor
+	side      *modelSide
+	admission *modelAdmission // that its rejoin token stands for
+	// A user is away by its own choice, connected, or offline and going to recover.
+	connected, offline bool
+	late               []func() // requests that it has abandoned
+}
+
+type admissionModel struct {
+	*sites
+	rand           *rand.Rand
+	center, branch *modelSide // branch is nil outside a cut
+	users          []*modelUser
+	sessions       map[string]*modelAdmission // by participant ID
+	step           int
+	log            []string
+	outcomes       map[string]int
+}
+
+// Clients go offline at any moment, repeat requests and send them late, while hosts and the application change
+// the rules, nodes restart, and partitions heal. Every attempt must have the outcome that the model predicts,
+// and the MLS group must never have a member whom the model excludes.
+func TestAdmissionModel(t *testing.T) {
+	seeds, outcomes := *admissionSeeds, map[string]int{}
+	if testing.Short() {
+		seeds = 4
+	}
+	for seed := range seeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			withSites(t, true, func(t *testing.T, s *sites) {
+				m := &admissionModel{sites: s, rand: rand.New(rand.NewPCG(seed, 0)), sessions: map[string]*modelAdmission{}, outcomes: outcomes}
+				defer func() {
+					if t.Failed() {
+						t.Log(strings.Join(m.log[max(0, len(m.log)-60):], "\n"))
+					}
+				}()
+				m.run(300)
+			})
+		})
+	}
+	t.Log(outcomes)
+	for outcome := range strings.SplitSeq("entered,resumed,lobby,room_locked,removed,meeting_ended,late request,voided by a merge", ",") {
+		if outcomes[outcome] == 0 {
+			t.Errorf("no step had the outcome %q", outcome)
+		}
+	}
+}
+
+func (m *admissionModel) run(steps int) {
+	m.center = &modelSide{region: m.sites.center, removed: map[string]int{}}
+	m.center.host = &modelUser{visitor: m.newHost("host"), side: m.center}
+	for i := range 6 {
+		u := &modelUser{visitor: m.newVisitor(fmt.Sprint("user", i)), side: m.center}
+		u.isReleased = i%3 == 0
+		m.users = append(m.users, u)
+	}
+	m.bringHost(m.center)
+	for m.step = 1; m.step <= steps; m.step++ {
+		advanceClock(5 * time.Millisecond)
+		u := m.users[m.rand.IntN(len(m.users))]
+		switch side, choice := u.side, m.rand.IntN(40); {
+		case choice < 22:
+			m.act(u)
+		case choice < 25:
+			side.rules = wire.Door{Lobby: m.rand.IntN(3) == 0, Locked: m.rand.IntN(4) == 0}
+			m.note(side, "rules %+v", side.rules)
+			side.host.setDoor(side.rules.Lobby, side.rules.Locked)
+		case choice < 27:
+			side = m.pickSide()
+			m.note(side, "the application removes %s", u.name)
+			m.removeSubject(side.region, u.name)
+			side.removed[u.name] = m.step
+		case choice < 29:
+			m.removeByHost(u)
+		case choice < 30:
+			m.note(side, "end")
+			labmust.Succeed(m.t, m.getApplication(side.region).EndMeeting(m.t.Context(), side.room))
+			side.meeting, side.host.connected, side.host.offline = m.step, false, false
+		case choice < 32:
+			pause := time.Duration(m.rand.IntN(40)) * time.Second
+			m.note(side, "%v pass", pause)
+			advanceClock(pause)
+		case choice < 33:
+			m.note(side, "restart")
+			side.restart()
+		case choice < 34:
+			m.note(side, "takeover")
+			side.takeOver()
+		case choice < 37:
+			m.sendLate(u)
+		case m.branch == nil:
+			m.beginCut()
+		default:
+			m.healCut()
+		}
+		m.settle()
+	}
+}
+
+func (m *admissionModel) note(side *modelSide, format string, args ...any) {
+	m.log = append(m.log, fmt.Sprintf("%d %s: ", m.step, side.rooms.getCopy().GetRegion())+fmt.Sprintf(format, args...))
+}
+
+func (m *admissionModel) pickSide() *modelSide {
+	if m.branch != nil && m.rand.IntN(2) == 0 {
+		return m.branch
+	}
+	return m.center
+}
+
+// findEnd returns the code that stops the bearer of an admission, or "".
+func (side *modelSide) findEnd(a *modelAdmission) wire.Code {
+	switch {
+	case a == nil:
+	case a.removed || side.removed[a.user] > a.step:
+		return wire.ParticipantRemoved
+	case a.meeting != side.meeting:
+		return wire.MeetingEnded
+	}
+	return ""
+}
+
+func (side *modelSide) admits(a *modelAdmission) bool {
+	return a != nil && !a.void && side.findEnd(a) == ""
+}
+
+func predictNewcomer(rules wire.Door, isHost bool) wire.Code {
+	switch {
+	case isHost:
+	case rules.Locked:
+		return wire.RoomLocked
+	case rules.Lobby:
+		return wire.InLobby
+	}
+	return entered
+}
+
+func (m *admissionModel) act(u *modelUser) {
+	switch {
+	case u.offline:
+		m.recover(u)
+	case !u.connected:
+		m.conclude(u, "joins", u.enter(u.side.region), false)
+	case m.rand.IntN(3) == 0:
+		m.note(u.side, "%s leaves", u.name)
+		u.leave()
+		u.connected = false
+	default:
+		m.note(u.side, "%s goes offline", u.name)
+		u.disconnect()
+		u.connected, u.offline = false, true
+	}
+}
+
+func (m *admissionModel) recover(u *modelUser) {
+	side, kind := u.side, m.rand.IntN(4)
+	if u.offline = false; kind == 0 { // it has given up resuming
+		m.conclude(u, "rejoins", u.attemptJoin(side.region, true), !u.isReleased)
+		return
+	}
+	u.id++
+	resume, resumeID, join := u.resumption(u.seq), u.id, u.newJoin(true)
+	got := u.recover(side.region)
+	m.conclude(u, "recovers", got, true)
+	if session, owner := u.join, side.svc; got == resumed || got == entered && !u.isReleased && u.admission.step < m.step {
+		must[*wire.PingOK](u.client, &wire.Ping{LastSeq: u.seq})
+		u.late = append(u.late, func() {
+			if u.join != session || !u.connected || got == entered && u.side.svc != owner {
+				return
+			}
+			c := u.side.dial()
+			if c.id = resumeID - 1; got == resumed {
+				c.refused(wire.Conflict, resume)
+			} else {
+				join.Token = u.fetchToken()
+				c.refused(wire.Conflict, join)
+			}
+			c.disconnect()
+			must[*wire.PingOK](u.client, &wire.Ping{})
+			m.outcomes["late request"]++
+		})
+	}
+}
+
+// conclude compares the outcome of an attempt with the model's, and goes through the lobby now and then.
+func (m *admissionModel) conclude(u *modelUser, verb string, got wire.Code, stops bool) {
+	side := u.side
+	m.note(side, "%s (released %t, %+v) %s: %s", u.name, u.isReleased, u.admission, verb, got)
+	m.outcomes[string(got)]++
+	want, continues := predictNewcomer(side.rules, u.isHost), side.admits(u.admission)
+	if end := side.findEnd(u.admission); stops && end != "" {
+		if want = end; got == wire.ParticipantRemoved || got == wire.MeetingEnded {
+			want = got // both may be true
+		}
+	} else if continues {
+		if want = entered; got == resumed {
+			want = resumed
+		}
+	}
+	if m.want(got, want); got == wire.InLobby && side.host.connected && m.rand.IntN(2) == 0 {
+		got = u.knockAndEnter(side.region, side.host.visitor)
+		m.want(got, entered)
+	}
+	if u.connected = got == entered || got == resumed; u.connected && !continues {
+		u.admission = &modelAdmission{user: u.name, step: m.step, meeting: side.meeting}
+		if m.branch != nil {
+			u.admission.enteredAt = side
+		}
+	}
+	if u.connected {
+		u.admission.carried = false
+		m.sessions[u.join.Participant] = u.admission
+		m.checkKeys(side)
+	}
+}
+
+func (m *admissionModel) removeByHost(u *modelUser) {
+	if u.client == nil || m.sessions[u.join.Participant] != u.admission || !slices.Contains(u.side.listKeyHolders(), u.join.Participant) {
+		return
+	}
+	m.note(u.side, "the host removes %s", u.name)
+	u.side.host.remove(u.visitor)
+	if m.branch == nil {
+		u.admission.removed = true
+		return
+	}
+	u.admission = new(*u.admission) // the other side learns of it at the merge
+	u.admission.removed = true
+}
+
+func (m *admissionModel) sendLate(u *modelUser) {
+	m.note(u.side, "late requests of %s", u.name)
+	for _, send := range u.late {
+		send()
+	}
+}
+
+func (m *admissionModel) bringHost(side *modelSide) {
+	if h := side.host; h.offline {
+		h.offline = false
+		m.conclude(h, "recovers", h.recover(side.region), true)
+	}
+	if h := side.host; !h.connected {
+		m.conclude(h, "joins", h.enter(side.region), false)
+	}
+}
+
+// settle lets the connected clients see what has happened to them.
+func (m *admissionModel) settle() {
+	synctest.Wait()
+	sides := slices.DeleteFunc([]*modelSide{m.center, m.branch}, func(s *modelSide) bool { return s == nil })
+	users := slices.Clone(m.users)
+	for _, side := range sides {
+		users = append(users, side.host)
+	}
+	for _, u := range users {
+		if !u.connected {
+			continue
+		}
+		if u.drain(); u.closing != nil && u.closing.Code == wire.CloseRemoved {
+			m.conclude(u, "is told", u.describeEnd(), true)
+		} else if u.gone || u.closing != nil {
+			if !u.gone && u.side.admits(u.admission) {
+				m.t.Fatalf("%s was disconnected with %+v", u.name, u.closing)
+			}
+			u.connected, u.offline = false, true
+		}
+	}
+	for _, side := range sides {
+		m.bringHost(side)
+		m.checkKeys(side)
+	}
+}
+
+func (m *admissionModel) checkKeys(side *modelSide) {
+	for _, participant := range side.listKeyHolders() {
+		if a := m.sessions[participant]; !side.admits(a) {
+			m.t.Fatalf("%s is in the group with the admission %+v", participant, a)
+		}
+	}
+}
+
+func (m *admissionModel) beginCut() {
+	m.cutLink()
+	m.branch = &modelSide{region: m.sites.branch, rules: m.center.rules, meeting: m.center.meeting, removed: map[string]int{}}
+	m.note(m.branch, "cut")
+	advanceClock(departureMemory)
+	for name, step := range m.center.removed {
+		m.branch.removed[name] = step
+	}
+	m.branch.host = &modelUser{visitor: m.newHost(fmt.Sprint("host", m.step)), side: m.branch}
+	for _, u := range m.users {
+		if u.admission != nil && u.admission.carried { // its fate over two cuts is not modeled
+			u.admission, u.pass, u.offline = nil, "", false
+		}
+		if u.late = nil; m.rand.IntN(2) == 0 {
+			if u.side = m.branch; u.connected {
+				u.disconnect()
+			}
+		}
+	}
+}
+
+func (m *admissionModel) healCut() {
+	center, branch := m.center, m.branch
+	m.note(branch, "heal; the center has %+v, the branch %+v", center.rules, branch.rules)
+	m.restoreLink()
+	merged := map[*modelAdmission]bool{nil: true}
+	merge := func(a *modelAdmission) {
+		if merged[a] {
+			return
+		}
+		merged[a] = true
+		rules := wire.Door{}
+		switch {
+		case a.enteredAt == branch && a.meeting == branch.meeting, a.enteredAt == nil && a.meeting == branch.meeting && a.meeting != center.meeting:
+			rules, a.carried, a.meeting = center.rules, true, center.meeting
+		case a.enteredAt == branch:
+			a.meeting = -1
+		case a.enteredAt == center:
+			rules = branch.rules
+		}
+		if a.enteredAt = nil; predictNewcomer(rules, strings.HasPrefix(a.user, "host")) != entered {
+			a.void = true
+			m.outcomes["voided by a merge"]++
+		}
+	}
+	for _, u := range m.users {
+		if u.admission != nil && u.admission.removed {
+			for _, a := range m.sessions {
+				a.removed = a.removed || a.user == u.name && a.step == u.admission.step
+			}
+		}
+		u.side, u.late = center, nil
+	}
+	for _, a := range m.sessions {
+		merge(a)
+	}
+	for _, u := range m.users {
+		merge(u.admission)
+	}
+	for name, step := range branch.removed {
+		center.removed[name] = max(center.removed[name], step)
+	}
+	center.rules = wire.Door{Lobby: center.rules.Lobby || branch.rules.Lobby, Locked: center.rules.Locked || branch.rules.Locked}
+	m.branch = nil
+	// The first to arrive must already find the merged meeting.
+	branch.host.side = center
+	m.conclude(branch.host, "recovers", branch.host.recover(center.region), true)
+	if branch.host.connected {
+		branch.host.leave()
+	}
+}

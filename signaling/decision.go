@@ -1,0 +1,374 @@
+package signaling
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/auth/grant"
+	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// way is how a principal asks to be in a meeting.
+type way int
+
+const (
+	// wayToken is the first look at a token, before it changes anything in the room.
+	wayToken way = iota
+	// wayJoin is a new session: a person, a telephone, a connector's job or a WHIP publisher.
+	wayJoin
+	// wayKnock is a request to wait for a host's decision.
+	wayKnock
+	// wayView is a new WHEP viewer.
+	wayView
+	// wayReturn claims an earlier admission, with a rejoin token or the resume token of a lost session.
+	wayReturn
+	// wayStay continues a session, viewer or recording: at a resume, takeover or merge, before a breakout
+	// or a change of role, and at every sweep.
+	wayStay
+	// wayWait continues a knock: at every sweep, and before a host admits it.
+	wayWait
+)
+
+// admissionRequest is one question to roomAdmission.decide.
+type admissionRequest struct {
+	way       way
+	principal *Principal
+	// revoked is why a lineage of the credential has ended. The caller finds it without the room's lock.
+	revoked grant.Cause
+
+	// Of wayJoin.
+	fallback wire.FallbackKind // that the session would cause
+	perc     string
+
+	// Of wayView: the ID of the viewer link, if any.
+	link string
+
+	// Of wayReturn.
+	automatic  bool
+	issuedAtMs int64  // of the token
+	session    string // the ID of the lost session
+
+	// Of wayStay.
+	viewer  bool // it cannot knock
+	starter bool // the principal stands for the recording, stream or viewer link that it started
+	// followsLinks reports whether it ends with a reset of the room's links.
+	followsLinks bool
+}
+
+// verdict is the answer to an admissionRequest. The zero value admits.
+type verdict struct {
+	refusal *wire.Error
+	// final is set if the person was removed or revoked, or its meeting has ended. After any other refusal
+	// of wayReturn or wayStay, the client may ask again as a newcomer.
+	final *wire.Removed
+}
+
+// decide is the one decision about who may be in the meeting. It first asks what has happened to the
+// person, and then, unless the person is continuing an admission, what the room's rules say. The room's
+// lock is held.
+func (a *roomAdmission) decide(q admissionRequest) verdict {
+	switch q.way {
+	case wayToken:
+		return verdict{refusal: a.checkToken(q.principal)}
+	case wayReturn:
+		return a.checkReturn(q)
+	case wayStay, wayWait:
+		return a.checkStay(q)
+	}
+	switch r := a.room; {
+	case r.departed.Load():
+		return verdict{refusal: refuseMoved()}
+	case r.closed:
+		return verdict{refusal: refuseEnding()}
+	}
+	if refusal := a.checkToken(q.principal); refusal != nil {
+		return verdict{refusal: refusal}
+	}
+	switch q.way {
+	case wayView:
+		return verdict{refusal: a.checkViewer(*q.principal, q.link)}
+	case wayKnock:
+		return verdict{refusal: a.checkEntry(*q.principal)}
+	}
+	return verdict{refusal: a.checkJoin(q)}
+}
+
+// ask is decide for a caller that does not hold the room's lock.
+func (a *roomAdmission) ask(q admissionRequest) verdict {
+	a.room.mu.Lock()
+	defer a.room.mu.Unlock()
+	return a.decide(q)
+}
+
+func newFinalVerdict(final wire.Removed) verdict {
+	refusal := &wire.Error{
+		Code: wire.ParticipantRemoved, Message: "the participant was removed from the meeting", Cause: final.Cause,
+		Hint: "join again only if the user asks to",
+	}
+	if final.Reason == wire.RemovedEnded {
+		refusal.Code, refusal.Message = wire.MeetingEnded, "the meeting has ended"
+	} else if final.Cause != "" {
+		refusal.Message = grant.Cause(final.Cause).Error()
+	}
+	return verdict{refusal, &final}
+}
+
+func newRevokedVerdict(cause grant.Cause) verdict {
+	return newFinalVerdict(wire.Removed{Reason: wire.RemovedByAdmin, Cause: string(cause)})
+}
+
+func newRecordedVerdict(cause removal.Cause) verdict {
+	switch cause {
+	case removal.ByHost, removal.Unknown:
+		return newFinalVerdict(wire.Removed{Reason: wire.RemovedByHost})
+	case removal.ByAdmin:
+		return newFinalVerdict(wire.Removed{Reason: wire.RemovedByAdmin})
+	case removal.Ended:
+		return newFinalVerdict(wire.Removed{Reason: wire.RemovedEnded})
+	}
+	return newRevokedVerdict(grant.Cause(cause))
+}
+
+// voidAdmission makes its principal a newcomer.
+var voidAdmission = verdict{refusal: refuse(wire.SessionGone, "the earlier admission is not valid for this meeting", "join again")}
+
+// checkToken refuses a token that the room's application has not issued, or that a removal has ended.
+func (a *roomAdmission) checkToken(p *Principal) *wire.Error {
+	if _, removed := a.removals.Find(p.ID); removed && p.telephone.is {
+		return refuse(wire.RoomClosed, "a host has removed the telephone or encoder", "")
+	}
+	s := p.application
+	switch {
+	case p.isStreamOut(): // started by the operator, or with the application's host token
+		return nil
+	case s == nil:
+		return checkOwner(a.guard.origin.application, "")
+	}
+	if refusal := checkOwner(a.guard.origin.application, s.Application); refusal != nil {
+		return refusal
+	}
+	switch _, removed := a.removals.Find(s.TokenID); {
+	case removed:
+		return refuseApplicationToken(wire.Unauthorized, "its participant was removed")
+	case a.removals.EndsSubject(p.credential.Subject, s.IssuedAtMs):
+		return refuseApplicationToken(wire.Unauthorized, "its subject was removed, and the claim iat is missing or not later than the removal")
+	case a.removals.IsApplicationTokenForgotten(s.IssuedAtMs, time.Now()):
+		return refuseApplicationToken(wire.Unauthorized, "the room has had more removals than it remembers, and the claim iat is missing or too early")
+	}
+	return nil
+}
+
+// checkRemoval returns the final verdict for a person who was removed or revoked, or the zero value.
+func (a *roomAdmission) checkRemoval(q admissionRequest) verdict {
+	p, admission := q.principal, q.principal.credential.Admission
+	r, recorded := a.removals.Find(admission.Person, p.pass.Holder, p.pass.ID, q.session)
+	cause := q.revoked
+	if cause == "" && q.way != wayWait { // a non-member may knock
+		cause = a.owner.findEnd(p)
+	}
+	switch {
+	case recorded && r.Cause.IsRemoval():
+		return newRecordedVerdict(r.Cause)
+	case cause != "":
+		return newRevokedVerdict(cause)
+	case admission.AtMs != 0 && a.removals.EndsSubject(admission.User, admission.AtMs):
+		return newRecordedVerdict(removal.ByAdmin)
+	case q.starter && a.removals.VoidsAdmission(admission.Person, admission.User, admission.AtMs):
+		return newRecordedVerdict(removal.ByHost)
+	case recorded && r.Cause == removal.Ended && q.way == wayReturn:
+		return newRecordedVerdict(r.Cause)
+	}
+	return verdict{}
+}
+
+// checkStay does not apply the lock and the lobby, except those of the other side of a partition.
+func (a *roomAdmission) checkStay(q admissionRequest) verdict {
+	if v := a.checkRemoval(q); v.refusal != nil {
+		return v
+	}
+	p := q.principal
+	if cause := a.access.findEnd(p.credential); q.followsLinks && cause != "" {
+		return newRevokedVerdict(cause)
+	}
+	for _, s := range a.removals.ListSides() {
+		if q.way != wayWait && s.IsOutsider(p.credential.Admission) && !a.passesSide(s, q) {
+			return voidAdmission
+		}
+	}
+	return verdict{}
+}
+
+// checkReturn decides whether an earlier admission still holds.
+func (a *roomAdmission) checkReturn(q admissionRequest) verdict {
+	if v := a.checkRemoval(q); v.refusal != nil {
+		return v
+	}
+	p := q.principal
+	c, admission := p.credential, p.credential.Admission
+	if v := a.checkMeeting(q); v.refusal != nil {
+		return v
+	}
+	if a.removals.IsForgotten(q.issuedAtMs) && len(a.access.listSessions(p.Person())) == 0 {
+		if q.issuedAtMs == 0 {
+			return voidAdmission
+		}
+		return newRevokedVerdict(grant.Revoked)
+	}
+	_, replaced := a.removals.Find(p.pass.Holder) // by a change of role, which an absent client has missed
+	if replaced && !q.automatic || c.Links < a.access.links || !a.owner.acceptsRejoin(p) ||
+		a.removals.VoidsAdmission(admission.Person, admission.User, admission.AtMs) || a.removals.EndsSubject(admission.User, admission.AtMs) ||
+		a.merge.awaitsSide(admission) {
+		return voidAdmission
+	}
+	return a.checkStay(q)
+}
+
+// checkMeeting refuses an admission to a meeting that has ended. If that meeting went on at a site that was
+// cut off, its participants come as those who entered the site did.
+func (a *roomAdmission) checkMeeting(q admissionRequest) verdict {
+	c, sides := q.principal.credential, a.removals.ListSides()
+	epoch, ended := c.Meeting.Epoch, newRecordedVerdict(removal.Ended)
+	switch {
+	case epoch == 0:
+		return verdict{}
+	case slices.ContainsFunc(sides, func(s removal.Side) bool { return s.Admitted(c.Admission) && epoch < s.FirstEpoch }):
+		return ended
+	case a.access.meeting.includes(c.Meeting):
+		return verdict{}
+	}
+	for _, site := range sides {
+		wentOn := site.IsSite && site.Running && epoch >= site.FirstEpoch && a.access.meeting.firstEpoch <= site.UntilMs
+		if !wentOn || site.Covers(c.Admission) && !site.Admitted(c.Admission) {
+			continue
+		}
+		if slices.ContainsFunc(sides, func(s removal.Side) bool { return s.HasSameCut(site) && !s.IsSite && !a.passesSide(s, q) }) {
+			return voidAdmission
+		}
+		return verdict{}
+	}
+	return ended
+}
+
+// passesSide reports whether one side of a partition would have let a principal in without a host's decision.
+func (a *roomAdmission) passesSide(s removal.Side, q admissionRequest) bool {
+	p, rules := *q.principal, getSideRules(s)
+	if q.viewer {
+		return a.checkViewerRules(rules, p) == nil
+	}
+	// Only a host or the operator grants another role, starts a stream, or issues a publisher's token.
+	p.admitted = p.Role != wire.RoleParticipant || q.starter || p.admitted && p.pass.ID == ""
+	return cmp.Or(checkLock(rules, p), a.checkLobby(rules, p)) == nil
+}
+
+// checkJoin adds the meeting's encryption and capacity to checkEntry.
+func (a *roomAdmission) checkJoin(q admissionRequest) *wire.Error {
+	r, p := a.room, *q.principal
+	refusal := a.checkEntry(p)
+	if refusal != nil && p.telephone.is { // its refusals precede those for other clients
+		return refusal
+	}
+	if refusal := r.encryption.checkPERC(q.perc, p.Role); refusal != nil {
+		return refusal
+	}
+	if q.fallback != "" { // first, so that no client waits in the lobby only to be refused
+		if refusal := r.encryption.group.CheckCause(q.fallback); refusal != nil {
+			return refusal
+		}
+	}
+	if refusal == nil || refusal.Code == wire.InLobby { // the guard's reason says more
+		refusal = cmp.Or(a.guard.checkCause(p, q.fallback), refusal)
+	}
+	if refusal == nil && len(r.members) >= r.svc.cfg.Participants {
+		return &wire.Error{Code: wire.RoomFull, Message: "the room is full", Hint: "try again after a participant has left", RetryAfterMs: 10000}
+	}
+	return refusal
+}
+
+// checkEntry returns the reason why a principal may not join, or nil.
+func (a *roomAdmission) checkEntry(p Principal) *wire.Error {
+	if p.findStreamKey() != "" && a.room.encryption.group.Policy().Level == wire.EncryptionOff {
+		p.admitted = true // also through a connector, which needs no keys from a host here
+	}
+	stay := a.checkStay(admissionRequest{way: wayStay, principal: &p, starter: p.isStreamOut()})
+	_, replaced := a.removals.Find(p.pass.Holder)
+	switch {
+	case p.credential.Links < a.access.links && (!p.telephone.is || p.isIngest()): // a gateway's own token is no link
+		return credential.Refuse(grant.LinksReset)
+	case p.admitted && a.owner.findEnd(&p) != "":
+		return credential.Refuse(grant.MembershipEnded)
+	case stay.final != nil && p.isStreamOut():
+		return refuse(wire.RoomClosed, "the host that started the stream was removed", "")
+	case p.admitted && stay.refusal != nil, p.rejoined && (replaced || len(a.access.listSessions(p.Person())) > 0):
+		return refuseRace()
+	}
+	refusal := checkLock(a.policy.Door, p)
+	switch {
+	case refusal != nil:
+	case p.isStreaming():
+		refusal = p.checkStreaming(a.room)
+	case p.telephone.is:
+		refusal = checkTelephone(a.room, p.telephone)
+	}
+	return cmp.Or(refusal, a.checkLobby(a.policy.Door, p))
+}
+
+// refuseRace answers a join whose admission has changed since it began. The next attempt gets the reason.
+func refuseRace() *wire.Error {
+	return &wire.Error{Code: wire.Unavailable, Message: "the rejoin token was used or revoked during the join", Hint: "try again", RetryAfterMs: 250}
+}
+
+func checkLock(rules wire.Door, p Principal) *wire.Error {
+	if rules.Locked && !p.admitted {
+		return refuse(wire.RoomLocked, "the room is locked", "ask a host to unlock it")
+	}
+	return nil
+}
+
+func (a *roomAdmission) checkLobby(rules wire.Door, p Principal) *wire.Error {
+	if rules.Lobby && !p.admitted && !a.getColleagueRules().admitsUnder(rules, p.Account, p.Domain) {
+		return refuse(wire.InLobby, "a host must admit you", "send knock and wait")
+	}
+	return nil
+}
+
+// checkViewer returns the reason why a principal may not watch, or nil. The viewer of a link has the
+// link's credential.
+func (a *roomAdmission) checkViewer(p Principal, link string) *wire.Error {
+	b := &a.room.broadcast
+	switch {
+	case link != "" && b.link.findAudience(link) == nil:
+		return refuseUnknownLink()
+	case link == "" && b.state.Blocked():
+		return refuse(wire.RoomClosed, "a host has ended the broadcast", "")
+	case b.audience != nil && len(b.audience.viewers) >= a.room.svc.cfg.Viewers:
+		return &wire.Error{Code: wire.RoomFull, Message: "too many viewers", Hint: "try again later", RetryAfterMs: 10000}
+	case link != "":
+		p.credential = b.audience.session.principal.credential
+	}
+	if cause := cmp.Or(a.access.findEnd(p.credential), a.owner.findEnd(&p)); cause != "" {
+		return credential.Refuse(cause)
+	}
+	if b.excludesViewer(p.credential) {
+		return refuseViewers()
+	}
+	if refusal := a.checkViewerRules(a.policy.Door, p); refusal != nil || link != "" {
+		return refusal
+	}
+	return b.checkPlaintext()
+}
+
+// checkViewerRules applies the lock and the lobby to a viewer, who cannot knock. Issuing a link for this
+// meeting admits its viewers, and issuing it while the room is locked exempts them from the lock.
+func (a *roomAdmission) checkViewerRules(rules wire.Door, p Principal) *wire.Error {
+	switch invited := a.access.meeting.includes(p.credential.Meeting); {
+	case p.admitted:
+	case rules.Locked && (!invited || !p.credential.Meeting.Locked):
+		return refuse(wire.RoomLocked, "the room is locked", "ask a host to unlock it, or for a new viewer link")
+	case rules.Lobby && !invited && p.application == nil && !a.guard.allowed.Viewers:
+		return refuse(wire.Forbidden, "the room has a waiting room, and the viewer token was not issued for this meeting", "ask a host for a new viewer link")
+	}
+	return nil
+}

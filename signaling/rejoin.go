@@ -1,0 +1,173 @@
+package signaling
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// cutOffPrefix starts the holders that a meeting admits while its site is cut off. Release 1.1.0 has no
+// other mark of that.
+const cutOffPrefix = "c_"
+
+// newHolder returns the holder of a new rejoin token. It needs no lock.
+func (a *roomAdmission) newHolder() string {
+	if a.room.svc.cfg.getRoomCopy().IsCutOff() {
+		return id.New(cutOffPrefix)
+	}
+	return id.New("h_")
+}
+
+// renewAdmission returns the admission with the present time and side. The room's lock is held.
+func (a *roomAdmission) renewAdmission(admission credential.Admission, cutOff bool) credential.Admission {
+	admission.AtMs, admission.Region, admission.CutOff = a.removals.GetNextTime(admission.User, time.Now()), a.merge.getRegion(), cutOff
+	for _, s := range a.removals.ListSides() { // whose times are those of other clocks
+		admission.AtMs = max(admission.AtMs, s.UntilMs+1)
+	}
+	if cutOff {
+		a.merge.markCutOff(admission.AtMs)
+	}
+	return admission
+}
+
+// findUser returns the hash of the principal's subject or account; "" for a guest.
+func (p Principal) findUser() string {
+	return cmp.Or(p.credential.Subject, credential.HashAccount(p.Account))
+}
+
+// admitNewcomer gives a principal a holder and an admission of its own. A stream keeps the admission of
+// the host that started it. It takes the room's lock.
+func (a *roomAdmission) admitNewcomer(p *Principal) {
+	cutOff := a.merge.noteCut()
+	p.pass.Holder = cmp.Or(p.pass.Holder, a.newHolder())
+	a.room.mu.Lock()
+	defer a.room.mu.Unlock()
+	if !p.isStreamOut() || p.credential.Admission == (credential.Admission{}) {
+		p.credential.Admission = a.renewAdmission(credential.Admission{Person: p.pass.Holder, User: p.findUser()}, cutOff)
+	}
+}
+
+// inheritStarter gives an encrypted stream the admission of its sponsor. It takes the room's lock.
+func (a *roomAdmission) inheritStarter(p *Principal) {
+	a.room.mu.Lock()
+	defer a.room.mu.Unlock()
+	if sponsor := a.room.find(p.telephone.sponsor); sponsor != nil && p.isStreamOut() && !p.isCaptionsConnector() {
+		p.credential.Admission = sponsor.principal.credential.Admission
+	}
+}
+
+// earlierAdmission is the claims of a rejoin token.
+type earlierAdmission struct {
+	pass       Pass
+	credential credential.Credential
+	issuedAtMs int64 // 0: unknown
+	expired    bool
+}
+
+// readRejoinToken reports false for a token that is not one of the room's. An expired one admits nobody, but
+// still tells who its bearer was.
+func (a *roomAdmission) readRejoinToken(ctx context.Context, text string) (e earlierAdmission, ok bool) {
+	if text == "" {
+		return e, false
+	}
+	passes, room := a.room.svc.cfg.Passes, a.room.id
+	claims := readClaims(passes, text, token.Pass)
+	pass, err := passes.Pass(ctx, text, room)
+	if e.pass, e.expired = pass, err != nil; e.expired {
+		e.pass = Pass{Room: claims.Room, Role: wire.Role(claims.Role), Holder: claims.Subject, ID: claims.ID}
+	}
+	if e.credential = credential.FromClaims(claims); !claims.Expires.IsZero() {
+		e.issuedAtMs = claims.Expires.Add(-PassLife).UnixMilli()
+	}
+	admission := cmp.Or(credential.ParseAdmission(claims.Name), deriveAdmission(e.pass.Holder, e.issuedAtMs))
+	e.credential.Admission, e.issuedAtMs = admission, max(e.issuedAtMs, admission.AtMs) // expiry is in whole seconds
+	return e, !e.expired || claims.Room == room
+}
+
+// deriveAdmission returns the admission of a token or session that has none, as in release 1.1.0.
+func deriveAdmission(holder string, atMs int64) credential.Admission {
+	return credential.Admission{Person: holder, AtMs: atMs, CutOff: strings.HasPrefix(holder, cutOffPrefix)}
+}
+
+// applyRejoinToken gives the principal the claims of a new rejoin token. If an earlier token still admits,
+// the principal keeps its admission, holder, role and lineages, and skips the lobby. Otherwise it is a
+// newcomer, unless its client rejoins by itself although it should not.
+func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, text string, automatic bool) *wire.Error {
+	r := a.room
+	r.mu.Lock()
+	a.owner.limitRole(p)
+	r.mu.Unlock()
+	p.admitted = p.admitted || p.Role != wire.RoleParticipant // only a host grants other roles
+	p.pass = Pass{Room: r.id, Role: p.Role, ID: id.New("v_")}
+	a.admitNewcomer(p)
+	earlier, ok := a.readRejoinToken(ctx, text)
+	user, admission := p.findUser(), &earlier.credential.Admission
+	if admission.User = cmp.Or(admission.User, user); !ok || p.application != nil && admission.User != user {
+		return nil // an invalid token must not keep out a client that could join without one
+	}
+	revoked := earlier.credential.FindEnd(ctx, r.svc.cfg.findGrants())
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if p.telephone.is && !p.isIngest() { // a gateway keeps its first rejoin token through a reset
+		earlier.credential.Links = a.access.links
+	}
+	before := *p
+	before.pass, before.credential = earlier.pass, earlier.credential
+	if p.application == nil && p.Role != wire.RoleHost {
+		before.Role = earlier.pass.Role
+	}
+	switch v := a.decide(admissionRequest{
+		way: wayReturn, principal: &before, revoked: revoked, automatic: automatic, issuedAtMs: earlier.issuedAtMs, starter: p.isStreamOut(),
+	}); {
+	case v.final != nil && automatic:
+		return v.refusal
+	case v.final != nil && p.telephone.is: // a gateway of an earlier release rejoins without saying so
+		return refuse(wire.RoomClosed, "a host has removed the telephone or ended its meeting", "")
+	case v.refusal != nil || earlier.expired:
+		return nil
+	case automatic && slices.ContainsFunc(a.access.listSessions(earlier.pass.Holder), earlier.isOvertakenBy):
+		return &wire.Error{Code: wire.Conflict, Message: "a later attempt has already rejoined with this token", Cause: wire.CauseReplaced}
+	}
+	a.continueAdmission(p, earlier)
+	return nil
+}
+
+// isOvertakenBy reports whether a client has used this token for a session, and is known to have received the
+// next one. Another attempt with it is then a request that the client has abandoned.
+func (e earlierAdmission) isOvertakenBy(sess *Session) bool {
+	return sess.confirmed && sess.principal.rejoinedWith == e.pass.ID
+}
+
+// continueAdmission makes a principal the bearer of an earlier token. The room's lock is held.
+func (a *roomAdmission) continueAdmission(p *Principal, e earlierAdmission) {
+	old := e.pass
+	if _, replaced := a.removals.Find(old.Holder); replaced {
+		old.Role, old.Holder = wire.RoleParticipant, p.pass.Holder
+	}
+	// A participant who stayed through a reset of the links may have only the earlier join token.
+	// An application's token alone decides the role, and the key with which the session ends.
+	if p.application == nil && (p.Role != wire.RoleHost || p.credential.Links < e.credential.Links) {
+		inherited, ok := p.credential.Inherit(e.credential.Lineages[:]...)
+		if !ok {
+			return
+		}
+		inherited.Links = e.credential.Links
+		p.Role, p.pass.Role, p.credential = old.Role, old.Role, inherited
+	}
+	p.admitted, p.rejoined, p.rejoinedWith, p.pass.Holder = true, true, old.ID, old.Holder
+	if e.credential.Admission.AtMs != 0 {
+		p.credential.Admission = e.credential.Admission
+	} else {
+		p.credential.Admission.Person = e.credential.Admission.Person
+	}
+	if old.isInvited() {
+		p.pass.ID = a.owner.markInvited(p.pass.ID, p.Account)
+	}
+}

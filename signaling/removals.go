@@ -1,0 +1,193 @@
+package signaling
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+func (d Door) parseRemovals() removal.List { return removal.Parse(d.Barred, time.Now()) }
+
+// changeRemovals replaces Barred, which other copies of the Door may share.
+func (d *Door) changeRemovals(change func(*removal.List)) {
+	list := d.parseRemovals()
+	change(&list)
+	d.Barred = list.Format(time.Now())
+}
+
+func (d *Door) addRecords(records ...removal.Record) {
+	d.changeRemovals(func(list *removal.List) {
+		for _, r := range records {
+			list.Add(r)
+		}
+	})
+}
+
+// record puts records in force at once, also without the database. The caller stores them with
+// storeRecords or saveLater. The room's lock is held.
+func (a *roomAdmission) record(records ...removal.Record) {
+	policy := a.policy
+	policy.addRecords(records...)
+	a.applyPolicy(policy)
+}
+
+// storeRecords writes the records to the Directory. If that fails, it keeps trying in the background.
+func (a *roomAdmission) storeRecords(ctx context.Context) *wire.Error {
+	refusal := a.updatePolicy(ctx, func(*Door) {})
+	if refusal != nil {
+		a.room.mu.Lock()
+		defer a.room.mu.Unlock()
+		a.saveLater()
+	}
+	return refusal
+}
+
+// saveLater writes the records until the Directory has them, also after the room has emptied, or until the
+// Service stops. The room's lock is held.
+func (a *roomAdmission) saveLater() {
+	r := a.room
+	if a.unsaved++; a.unsaved > 1 {
+		return
+	}
+	r.svc.work.Go(func() {
+		for {
+			r.mu.Lock()
+			requests := a.unsaved
+			r.mu.Unlock()
+			ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+			err := a.writePolicy(ctx, func(*Door) {})
+			cancel()
+			if r.svc.room(r.id) == r { // the Directory may have had further records
+				ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+				a.sweep(ctx)
+				cancel()
+			}
+			if err == nil {
+				r.mu.Lock()
+				a.unsaved -= requests
+				done := a.unsaved == 0
+				r.mu.Unlock()
+				if done {
+					return
+				}
+				continue
+			}
+			select {
+			case <-time.After(time.Second):
+			case <-r.svc.idle:
+				r.log.Warn("signaling: removals of a room not stored", slog.String("room", r.id), slog.Any("error", err))
+				return
+			}
+		}
+	})
+}
+
+// listSessionRecords returns the records that end the rejoin and resume tokens of a session.
+func listSessionRecords(sess *Session, cause removal.Cause, atMs int64) []removal.Record {
+	p := &sess.principal
+	records := []removal.Record{{Key: p.pass.Holder, Cause: cause, AtMs: atMs}}
+	if !isAudience(sess.broadcast, *p) { // which has the admission of its host
+		records = append(records, removal.Record{Key: p.credential.Admission.Person, Cause: cause, AtMs: atMs})
+	}
+	if !sess.direct && !hasResumeClaims(sess.id) {
+		records = append(records, removal.Record{Key: sess.id, Cause: cause, AtMs: atMs})
+	}
+	return records
+}
+
+// listRemovalRecords adds the records that keep a removed participant from returning with another token, or
+// as a colleague. The user's other sessions stay. The room's lock is held.
+func (a *roomAdmission) listRemovalRecords(target *Session, cause removal.Cause) []removal.Record {
+	p := &target.principal
+	user := p.findUser()
+	at := max(a.removals.GetNextTime(user, time.Now()), p.credential.Admission.AtMs)
+	records := listSessionRecords(target, cause, at)
+	add := func(key string, cause removal.Cause) {
+		records = append(records, removal.Record{Key: key, Cause: cause, AtMs: at})
+	}
+	if p.application != nil {
+		add(p.application.TokenID, cause)
+	}
+	if p.telephone.is && !p.isStreamOut() { // a later stream may have the same ID
+		add(p.ID, cause)
+	}
+	switch {
+	case user == "":
+		return records
+	case p.Account != "":
+		add(removal.AccountKey(p.Account), cause)
+	default:
+		add(removal.UserKey(user), cause)
+	}
+	for _, sess := range a.room.members {
+		if other := sess.principal.credential.Admission; sess != target && other.User == user && !isAudience(sess.broadcast, sess.principal) {
+			add(removal.StayedKey(other.Person), removal.Stayed)
+		}
+	}
+	return records
+}
+
+// removeParticipant ends a person's session and admission, so that it can return only as a newcomer. It
+// disconnects the person even if it fails. It takes the room's lock.
+func (a *roomAdmission) removeParticipant(ctx context.Context, target *Session, cause removal.Cause) *wire.Error {
+	a.room.mu.Lock()
+	a.record(a.listRemovalRecords(target, cause)...)
+	a.room.mu.Unlock()
+	defer a.sweep(ctx)
+	return a.storeRecords(ctx)
+}
+
+// removeSubject ends the admissions, sessions, viewers and knocks of a subject, and its tokens that were
+// issued until a time. It disconnects them even if it fails. It takes the room's lock.
+func (a *roomAdmission) removeSubject(ctx context.Context, subject string, untilMs int64) *wire.Error {
+	r, hash := a.room, apptoken.HashSubject(subject)
+	var records []removal.Record
+	r.mu.Lock()
+	untilMs = max(untilMs, a.removals.GetNextTime(hash, time.Now()))
+	for _, sess := range r.members {
+		if p := &sess.principal; p.getSubject() == subject {
+			untilMs = max(untilMs, p.application.IssuedAtMs, p.credential.Admission.AtMs)
+			records = append(records, listSessionRecords(sess, removal.ByAdmin, untilMs)...)
+		}
+	}
+	a.record(append(records, removal.Record{Key: removal.SubjectKey(hash), Cause: removal.ByAdmin, AtMs: untilMs})...)
+	r.mu.Unlock()
+	defer a.sweep(ctx)
+	return a.storeRecords(ctx)
+}
+
+// clearRemoval forgets the removal of an account that a host admits again. It takes the room's lock.
+func (a *roomAdmission) clearRemoval(ctx context.Context, account string) {
+	a.room.mu.Lock()
+	_, removed := a.removals.Find(removal.AccountKey(account))
+	a.room.mu.Unlock()
+	if removed { // after a failure, the account has to knock once more
+		_ = a.updatePolicy(ctx, func(d *Door) {
+			d.changeRemovals(func(list *removal.List) { list.ClearAccount(account) })
+		})
+	}
+}
+
+// recordEnd ends the tokens of the sessions that do not name their meeting, which are those of an earlier
+// release or of another implementation of Passes. It takes the room's lock.
+func (a *roomAdmission) recordEnd(ctx context.Context) {
+	r := a.room
+	var records []removal.Record
+	r.mu.Lock()
+	for _, sess := range r.seated {
+		if !sess.direct && !hasResumeClaims(sess.id) {
+			records = append(records, listSessionRecords(sess, removal.Ended, time.Now().UnixMilli())...)
+		}
+	}
+	if len(records) > 0 {
+		a.record(records...)
+	}
+	r.mu.Unlock()
+	if len(records) > 0 {
+		_ = a.storeRecords(ctx) // a host must be able to end the meeting while the database is down
+	}
+}
