@@ -257,8 +257,8 @@ func (l *link) resume(ctx context.Context) (attempts int, err error) {
 	}
 }
 
-// tryResume makes one attempt. Only the handshakes overlap: a second resume request would take the
-// session from the first.
+// tryResume makes one attempt. Only the handshakes overlap: a later resume request would take the
+// session from an earlier one.
 func (l *link) tryResume(ctx context.Context, timeout time.Duration) (conn *websocket.Conn, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

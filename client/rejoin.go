@@ -51,10 +51,28 @@ func rejoin(ctx context.Context, c *Client, lost *session) error {
 			close(lost.replaced)
 			return nil
 		}
+		if end := describeFinalRefusal(err); end != nil {
+			return end
+		}
 		if !isTemporary(err) || time.Now().After(deadline) || !retries.wait(ctx, err) {
 			return fmt.Errorf("%w; rejoin: %w", lost.err, err)
 		}
 	}
+}
+
+// describeFinalRefusal returns the error for an end that the lost session has missed, or nil for any other
+// failure of a rejoin.
+func describeFinalRefusal(err error) error {
+	switch refusal, ok := errors.AsType[*wire.Error](err); {
+	case !ok:
+	case refusal.Code == wire.MeetingEnded:
+		return ErrEnded
+	case refusal.Code == wire.ParticipantRemoved:
+		return fmt.Errorf("%w: %s", ErrRemoved, cmp.Or(refusal.Cause, "while it was disconnected"))
+	case refusal.Cause == wire.CauseReplaced:
+		return ErrTakenOver
+	}
+	return nil
 }
 
 // planRejoin carries the state of a lost session over to the next. It ends the local tracks that
@@ -62,7 +80,7 @@ func rejoin(ctx context.Context, c *Client, lost *session) error {
 func planRejoin(c *Client, lost *session) joinPlan {
 	lost.publishing.Lock()
 	defer lost.publishing.Unlock()
-	plan := joinPlan{cfg: lost.cfg}
+	plan := joinPlan{cfg: lost.cfg, rejoin: true}
 	plan.cfg.Pass = cmp.Or(c.Pass(), lost.cfg.Pass)
 	plan.cfg.Data = lost.cfg.Data || c.wantsData.Load()
 	if lost.encryption != nil { // the level may have risen, and the server must not lower it

@@ -73,6 +73,7 @@ type joinPlan struct {
 	tracks   []*LocalTrack
 	pin      e2eeformat.Pin
 	previous *e2ee.Session // of the lost session, if it was encrypted
+	rejoin   bool          // it replaces a lost session
 }
 
 // session is one participant session: a signaling link, a PeerConnection and their goroutines.
@@ -113,7 +114,7 @@ func openSession(ctx context.Context, client *shared, plan joinPlan) (_ *session
 	if s.media, err = newMedia(s, perc); err != nil {
 		return nil, err
 	}
-	joined, err := s.join(ctx, plan.tracks)
+	joined, err := s.join(ctx, plan)
 	if err != nil {
 		return nil, errors.Join(err, s.media.close())
 	}
@@ -133,8 +134,8 @@ func openSession(ctx context.Context, client *shared, plan joinPlan) (_ *session
 
 // join asks for admission. It leaves again, before any media is negotiated, if the meeting is less
 // protected than the configuration demands.
-func (s *session) join(ctx context.Context, tracks []*LocalTrack) (*wire.JoinOK, error) {
-	request := wire.Join{Version: wire.Version, Name: s.cfg.Name, Pass: s.cfg.Pass, Client: "go/1", Data: s.cfg.Data}
+func (s *session) join(ctx context.Context, plan joinPlan) (*wire.JoinOK, error) {
+	request := wire.Join{Version: wire.Version, Name: s.cfg.Name, Pass: s.cfg.Pass, Rejoin: plan.rejoin, Client: "go/1", Data: s.cfg.Data}
 	if s.media.port != nil {
 		request.TransportKey = s.media.port.transportKey
 	}
@@ -147,7 +148,7 @@ func (s *session) join(ctx context.Context, tracks []*LocalTrack) (*wire.JoinOK,
 			request.Features = append(request.Features, e2eeformat.FeatureCallKey)
 		}
 	}
-	for _, t := range tracks {
+	for _, t := range plan.tracks {
 		if err := s.media.add(t); err != nil {
 			return nil, err
 		}

@@ -9,12 +9,15 @@ export class Failure extends Error {
   readonly code: string;
   /** How long to wait before retrying, in milliseconds; 0 if the server did not say. */
   readonly retryAfterMs: number;
+  /** The field `cause` of the server's error, if it has one. */
+  readonly detail?: string;
 
-  constructor(code: string, message = '', retryAfterMs = 0) {
+  constructor(code: string, message = '', retryAfterMs = 0, detail = '') {
     super(message || code);
     this.name = 'Failure';
     this.code = code;
     this.retryAfterMs = retryAfterMs;
+    if (detail) this.detail = detail;
   }
 
   /**

@@ -41,7 +41,7 @@ export interface RoomHooks {
   mutedByHost(source: OwnSource): void;
   wrote(name: string, text: string): void;
   back(): void;
-  recordingOver(ended: RecordingEnd | ''): void;
+  recordingOver(ended: RecordingEnd | '', starterRemoved: boolean): void;
   raised(name: string): void;
   role(role: Role): void;
   linksReset?(): void;
@@ -111,6 +111,8 @@ export class Room {
   private inVain = 0; // seats since there was sound and picture
   private readonly counts = { offers: 0, resumes: 0, rejoins: 0 };
   private resumeGrace: ReturnType<typeof setTimeout> | undefined;
+  private lastPass = ''; // for a rejoin in a page that cannot use storage
+  private automaticStay = -1; // the value of `stay` while this client rejoins by itself
   private accountRejoin = -1; // the value of `stay` while a signed-in participant rejoins
   private stay = 0; // counts up when a stay ends, so that what is late for it is noticed
 
@@ -140,7 +142,7 @@ export class Room {
   async enter(awaitCapacity = false): Promise<void> {
     const stay = this.stay;
     const { room } = this.store.get();
-    for (let pass = this.entry.pass(room), briefRetries = 0, timeouts = 0; ; ) {
+    for (let pass = this.entry.pass(room) || (stay === this.automaticStay ? this.lastPass : ''), briefRetries = 0, timeouts = 0; ; ) {
       const startedAt = Date.now();
       try {
         return await this.openSession(pass, timeouts > 0 ? slowLinkTimeoutMs : undefined);
@@ -212,7 +214,7 @@ export class Room {
     });
     this.signaling = signaling;
     this.encrypts = !!capability;
-    await signaling.join({ token, name, publish, data: this.entry.data, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, callMember: this.entry.findCallMember?.(), ...(pass && { pass }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures, 'call-resumption', 'viewers-2'] }) }, openTimeoutMs).catch((e: unknown) => {
+    await signaling.join({ token, name, publish, data: this.entry.data, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, callMember: this.entry.findCallMember?.(), ...(pass && { pass }), ...(stay === this.automaticStay && { rejoin: true }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures, 'call-resumption', 'viewers-2'] }) }, openTimeoutMs).catch((e: unknown) => {
       throw failureOf(e).problem === 'e2ee_required' ? new Failure('e2ee_unsupported', failureOf(e).message) : e;
     });
   }
@@ -434,6 +436,7 @@ export class Room {
     this.plain = plain;
     this.stopReporting = reportWithholding(this.store, (type, fields) => signaling.request(type, fields));
     for (const room of [this.store.get().room, reply.room]) this.entry.keep(room, reply.pass); // as the link spells it, and as it is
+    this.lastPass = reply.pass;
     this.store.dispatch({ type: 'joined', reply });
     if (this.encryption && offered) this.encryption.start(offered);
     else this.store.dispatch({ type: 'encryption', update: withoutEncryption(offered) });
@@ -519,7 +522,7 @@ export class Room {
         this.playSound();
         break;
       case 'role':
-        this.entry.keep(before.room, e.pass);
+        this.entry.keep(before.room, this.lastPass = e.pass);
         if (e.role === before.role) this.hooks.linksReset?.();
         else this.hooks.role(e.role);
         return;
@@ -527,11 +530,10 @@ export class Room {
         if (e.from !== before.me && before.panel !== 'chat') this.hooks.wrote(e.name, e.text);
         return;
       case 'recording': // that it begins is said by the mark itself
-        if (!e.recording.active && (before.recording.active || e.recording.ended === 'failed')) this.hooks.recordingOver(e.recording.ended ?? '');
+        if (!e.recording.active && (before.recording.active || e.recording.ended === 'failed')) this.hooks.recordingOver(e.recording.ended ?? '', !!e.starterRemoved);
         return;
       case 'removed':
-        this.over(e.reason === 'room_closed' || e.reason === 'ended' ? 'ended' : 'removed', e.cause);
-        if (e.cause) this.hooks.accessEnded?.();
+        this.removed(e.reason === 'room_closed' || e.reason === 'ended' ? 'ended' : 'removed', e.cause);
         return;
       case 'closing':
         this.store.dispatch({ type: 'link', link: 'closing' });
@@ -653,7 +655,7 @@ export class Room {
   // Starts a new session with a new token and peer connection; tries until it
   // works, is refused for good, or five minutes have passed.
   async rejoin(waitMs: number): Promise<void> {
-    const stay = ++this.stay;
+    const stay = this.automaticStay = ++this.stay;
     const { link, media, people, me } = this.store.get();
     if (people.some((p) => p.id === me && p.domain)) this.accountRejoin = stay;
     if (link === 'closing') this.signaling?.close();
@@ -675,7 +677,9 @@ export class Room {
         if (stay !== this.stay) return;
         const failure = failureOf(e);
         trace('rejoin failed', failure.code);
-        if (failure.code === 'room_closed') return this.over('ended');
+        if (failure.code === 'room_closed' || failure.code === 'meeting_ended') return this.over('ended');
+        if (failure.code === 'removed') return this.removed('removed', failure.detail);
+        if (failure.detail === 'replaced') return this.over('replaced');
         if (final.has(failure.code) || failure.problem === 'application_token' || Date.now() > until) return this.over('failed', failure.problem);
         if (isDatabaseOutage(failure)) this.store.dispatch({ type: 'link', link: 'rejoining' }); // any restart is over
         // A restarting server is not overloaded, and the interface already says what it is doing.
@@ -683,6 +687,11 @@ export class Room {
         else await sleep(Math.max(failure.retryAfterMs, backoff(attempt, Math.random)));
       }
     }
+  }
+
+  private removed(over: Over, cause?: string): void {
+    this.over(over, cause);
+    if (cause) this.hooks.accessEnded?.();
   }
 
   private over(over: Over, code?: string): void {

@@ -421,7 +421,7 @@ export class Signaling {
     this.pending.delete(id);
     if (frame.type === 'error') {
       const e = frame.error;
-      pending.reject(new Failure(e?.code ?? 'internal', e?.message, e?.retryAfterMs ?? 0));
+      pending.reject(new Failure(e?.code ?? 'internal', e?.message, e?.retryAfterMs ?? 0, e?.cause));
     } else {
       pending.resolve(frame);
     }

@@ -106,7 +106,7 @@ export class App {
       accessEnded: () => void this.account.do.devices().catch(() => undefined), // a refused request carries out a sign-out or a wipe
       isRevoked: () => this.account.state.ended === 'revoked',
       linksReset: () => this.meetings.noteLinksReset(),
-      recordingOver: (ended) => this.recorder.noteEnded(ended),
+      recordingOver: (ended, starterRemoved) => this.recorder.noteEnded(ended, starterRemoved),
       mutedByHost: (source) => this.notice(t(mutedNotice[source]), 'warn'),
     });
     this.recorder = new Recorder(this);

@@ -59,13 +59,14 @@ export class Recorder {
   }
 
   /** Tells the user that a recording has ended. */
-  noteEnded(ended: RecordingEnd | ''): void {
+  noteEnded(ended: RecordingEnd | '', starterRemoved = false): void {
     let key = endedNotice[ended || 'stopped'];
-    if (this.own && ended === 'failed') key = 'recorder.failed';
+    if (starterRemoved) key = 'recorder.starterRemoved';
+    else if (this.own && ended === 'failed') key = 'recorder.failed';
     else if (ended === 'failed' && this.sponsor) key = this.app.state.people.some((p) => p.id === this.sponsor) ? 'recorder.failed' : 'recorder.sponsorLeft';
     else if (this.own && ended === 'stopped') key = this.own.hasVideo ? 'recorder.saved.video' : 'recorder.saved.escrow';
     else if (ended === 'stopped' && hostToken(this.app.state.room)) key = 'notice.recording.saved';
-    this.app.notice(t(key), ended === 'stopped' ? 'plain' : 'warn');
+    this.app.notice(t(key), ended === 'stopped' && !starterRemoved ? 'plain' : 'warn');
     this.sponsor = '';
     this.forget();
   }

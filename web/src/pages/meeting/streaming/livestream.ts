@@ -5,6 +5,7 @@ import { base64url, utf8 } from '../../../lib/account/bytes';
 import { failureOf, post } from '../../../lib/api';
 import type { GroupMember } from '../../../lib/e2ee/status';
 import type { State } from '../../../lib/meeting/state';
+import { passOf } from '../../../lib/settings';
 
 export type Layout = 'grid' | 'speaker';
 
@@ -169,9 +170,10 @@ export class LiveStream {
 
   private async launch({ id, destination, key, layout, encrypted }: Order, resume: boolean): Promise<void> {
     const fields = encrypted ? { participant: this.hooks.state().me, admission: newId() } : { key, layout };
+    const pass = passOf(this.hooks.state().room); // so that the stream ends if this host is removed
     if (encrypted) this.hooks.consent(true);
     this.restartAt = Date.now() + absenceMs;
-    await this.call('start', { stream: id, destination: destination.name, resume, ...fields }).catch((e: unknown) => {
+    await this.call('start', { stream: id, destination: destination.name, resume, ...(pass && { pass }), ...fields }).catch((e: unknown) => {
       this.hooks.consent(false);
       throw e;
     });

@@ -5,7 +5,9 @@ export declare class Failure extends Error {
     readonly code: string;
     /** How long to wait before retrying, in milliseconds; 0 if the server did not say. */
     readonly retryAfterMs: number;
-    constructor(code: string, message?: string, retryAfterMs?: number);
+    /** The field `cause` of the server's error, if it has one. */
+    readonly detail?: string;
+    constructor(code: string, message?: string, retryAfterMs?: number, detail?: string);
     /**
      * The error code, followed for `misdirected` by the address that the server's message names. The
      * web client selects its error text by this value.

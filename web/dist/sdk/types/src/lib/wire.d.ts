@@ -46,6 +46,11 @@ export interface JoinRequest {
      * 2048 bytes.
      */
     pass?: string;
+    /**
+     * The client joins again by itself, after losing the session of pass. If its participant was removed or its meeting
+     * has ended, it gets removed or meeting_ended instead of joining as a newcomer.
+     */
+    rejoin?: boolean;
     /** Tracks to publish immediately. The first offer has an m-section for each, in this order. At most 8 items. */
     publish?: Publication[];
     /** Request data channels. The first offer has an m-section for them if the server supports and permits them. */
@@ -1186,9 +1191,11 @@ export interface WireError {
     hint: string;
     /** Milliseconds to wait before retrying; 0 if a retry is pointless or needs no delay. */
     retryAfterMs: number;
+    /** For an automatic rejoin: with the code removed, as in the removed event; with conflict, replaced. */
+    cause?: string;
 }
 /** Code is the stable identifier of an error. Programs should match the code, not the message or hint. */
-export type Code = "bad_request" | "unsupported_version" | "unauthorized" | "token_expired" | "forbidden" | "room_closed" | "room_full" | "not_found" | "too_large" | "rate_limited" | "too_many" | "conflict" | "stale_offer" | "session_gone" | "internal" | "unsupported_codec" | "lobby" | "room_locked" | "misdirected" | "unavailable";
+export type Code = "bad_request" | "unsupported_version" | "unauthorized" | "token_expired" | "forbidden" | "room_closed" | "room_full" | "not_found" | "too_large" | "rate_limited" | "too_many" | "conflict" | "stale_offer" | "session_gone" | "internal" | "unsupported_codec" | "lobby" | "room_locked" | "misdirected" | "unavailable" | "removed" | "meeting_ended";
 /** SetEncryptionOK confirms the policy. */
 export interface SetEncryptionOK {
     type: "encryption.ok";
@@ -1484,6 +1491,8 @@ export interface SpeakerEvent {
 export interface RecordingEvent {
     type: "recording";
     recording: RecordingState;
+    /** The recording was stopped because the host that started it was removed or revoked. */
+    starterRemoved?: boolean;
 }
 /**
  * UnrecordedEvent lists all tracks that the active recording is missing now, because their media is still encrypted, is

@@ -10,6 +10,7 @@ export default {
   'recorder.lost': 'The recorder is reconnecting. Until this warning disappears, the recording may have gaps.',
   'recorder.novideo': 'Recording continues, but the recorder does not have the key for your video. Unless this warning disappears, only your administrator can export this part.',
   'recorder.failed': 'Recording stopped: the recorder failed or could not be reached. Anything recorded until now is kept.',
+  'recorder.starterRemoved': 'Recording stopped: the host who started it no longer has access to this meeting.',
   'recorder.sponsorLeft': 'Recording stopped: it was interrupted, and the host who started it is no longer here to resume it. What was recorded is kept.',
   'recorder.saved.video': 'Recording stopped. The video is being prepared and will be under Recordings.',
   'recorder.saved.escrow': 'Recording stopped. It is encrypted, and your administrator can export it.',

@@ -17,7 +17,7 @@ export interface RoomHooks {
     mutedByHost(source: OwnSource): void;
     wrote(name: string, text: string): void;
     back(): void;
-    recordingOver(ended: RecordingEnd | ''): void;
+    recordingOver(ended: RecordingEnd | '', starterRemoved: boolean): void;
     raised(name: string): void;
     role(role: Role): void;
     linksReset?(): void;
@@ -59,6 +59,8 @@ export declare class Room {
     private inVain;
     private readonly counts;
     private resumeGrace;
+    private lastPass;
+    private automaticStay;
     private accountRejoin;
     private stay;
     constructor(store: Store<State, Action>, publishing: Publishing, sinks: AudioSinks, entry: RoomOptions, hooks: RoomHooks);
@@ -145,6 +147,7 @@ export declare class Room {
     private status;
     private lost;
     rejoin(waitMs: number): Promise<void>;
+    private removed;
     private over;
     private tearDown;
 }

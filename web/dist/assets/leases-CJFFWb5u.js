@@ -1,0 +1,2 @@
+
+export{n as sendStoredChanges}from"./leases-CNF9riFx.js";

@@ -1,2 +1,0 @@
-
-import"./playerdialog-DVZJZeo0.js";import{Mn as e,_r as t,er as n}from"./index-CmgPGEnx.js";import{n as r,t as i}from"./recordinglist-Bp8LiDEA.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?n(e,{name:`recordings`,title:t(`recordings.title`),onClose:()=>a.dialog(``),children:n(i,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,0 +1,2 @@
+
+export{n as playSound}from"./sounds-ZpkS3PH0.js";
