@@ -181,3 +181,24 @@ test('a Zero-Trust meeting refuses the connector', slow, async () => {
   await ann.page.request.post(`${server.url}/api/v1/stream/start`, { data })
   await until('the stream has failed', () => /refused.*admits no connector/.test(ctl('stream', room).stdout))
 })
+
+test('a stream ends when the host that started it is removed', slow, async () => {
+  await Promise.all([ann.close(), ben.close()])
+  ann = await cr.person('Ann', `${server.url}/?lang=en`, { tone: 523, hue: 200, ...small })
+  await ann.page.fill('#name', 'Ann')
+  await ann.page.click('[data-action=new]')
+  await ann.page.click('[data-action=join]')
+  await ann.page.waitForSelector('.lock[data-protection=encrypted]', { state: 'attached', timeout: 60_000 })
+  room = new URL(ann.page.url()).pathname.split('/').pop()
+  ben = await cr.person('Ben', link(server, room, 'Ben'), { tone: 784, hue: 90, ...small })
+  await sameSecurityCode([ann, ben])
+  const [starter, other] = [(await ann.state()).me, (await ben.state()).me]
+  await ann.do((participant) => window.sotto.ask('moderate', { action: 'make-host', participant }), other)
+  // Without encryption the stream has no sponsor, so only the rejoin token ties it to its host.
+  await ann.do(() => window.sotto.setEncryption('off'))
+  await fillStreamDialog(ann, 'Intranet', 'removed-host', 'unencrypted')
+  await toggleStream(ann)
+  await until('Ben sees the stream', () => isStreaming(ben))
+  await ben.do((participant) => window.sotto.ask('moderate', { action: 'remove', participant }), starter)
+  await until('the stream has ended', async () => !await isStreaming(ben) && ctl('stream', room).status !== 0)
+})

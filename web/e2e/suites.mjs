@@ -11,6 +11,7 @@ export const suites = {
     'namesakes.test.mjs',
     'console-issuers.test.mjs',
     'hostlinks.test.mjs',
+    'removals.test.mjs',
     'confirmation.test.mjs',
     'subjects.test.mjs', 'waitingroom.test.mjs', 'transfer.test.mjs',
   ],

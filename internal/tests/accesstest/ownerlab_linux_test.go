@@ -30,9 +30,10 @@ type ownerLab struct {
 	nodes []appliancelab.Client
 }
 
-func startOwnerCluster(t *testing.T) ownerLab {
-	s := startGrantCluster(t)
-	return ownerLab{t, s.near.public.base, s.near.Node, []appliancelab.Client{s.near.client, s.far.client}}
+func startOwnerCluster(t *testing.T) ownerLab { return newOwnerCluster(startGrantCluster(t)) }
+
+func newOwnerCluster(s grantScenario) ownerLab {
+	return ownerLab{s.t, s.near.public.base, s.near.Node, []appliancelab.Client{s.near.client, s.far.client}}
 }
 
 func (l ownerLab) runCtl(args ...string) string {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -35,29 +36,32 @@ type ruledRoom struct {
 }
 
 type ruledSession struct {
-	user        *roomUser
-	participant string
-	admitted    bool // by a host, and not a member since
+	*ruledClient
+	admitted bool // by a host, and not a member since
 }
 
 type ownersRun struct {
 	ownerLab
+	last              *lab.Node
 	random            *rand.Rand
 	space             *messaging.Space
 	moderator, guest  *roomUser
 	users             []*roomUser
 	members, disabled map[*roomUser]bool
 	rooms             []*ruledRoom
+	offline           []*ruledClient
 	outcomes          map[string]int
 }
 
-// Joins through both nodes mix with removals, leavers, transfers and new links. After each, the meetings
-// of the cluster must hold exactly those whom the owners' present rules allow or a host has admitted.
+// Joins through both nodes mix with removals, leavers, transfers, new links and restarts, while clients go
+// offline and send late and repeated requests. After each, the meetings of the cluster must hold exactly
+// those whom the owners' present rules allow or a host has admitted.
 func TestMeetingsFollowTheirOwners(t *testing.T) {
 	suite.Require(t, suite.Access)
-	l := startOwnerCluster(t)
+	s := startGrantCluster(t)
+	l := newOwnerCluster(s)
 	run := &ownersRun{
-		ownerLab: l, random: rand.New(rand.NewPCG(*ownersSeed, 0)), moderator: l.addUser("moderator"), guest: l.newGuest(),
+		ownerLab: l, last: s.far.Node, random: rand.New(rand.NewPCG(*ownersSeed, 0)), moderator: l.addUser("moderator"), guest: l.newGuest(),
 		members: map[*roomUser]bool{}, disabled: map[*roomUser]bool{}, outcomes: map[string]int{},
 	}
 	for _, name := range []string{"ann", "bob", "cyd", "dan"} {
@@ -66,7 +70,7 @@ func TestMeetingsFollowTheirOwners(t *testing.T) {
 	}
 	run.space = run.moderator.createSpace(run.users...)
 	operations := append(slices.Repeat([]func() string{run.joinRoom}, 10),
-		run.toggleMember, run.toggleMember, run.toggleAccount, run.transferRooms, run.replaceOrClose)
+		run.toggleMember, run.toggleMember, run.toggleAccount, run.transferRooms, run.replaceOrClose, run.dropClients, run.dropClients, run.restartNode)
 	var slowest time.Duration
 	for step := range *ownersSteps {
 		run.replenishRooms()
@@ -78,9 +82,10 @@ func TestMeetingsFollowTheirOwners(t *testing.T) {
 			t.Fatalf("seed %d, step %d (%s): %v", *ownersSeed, step, outcome, err)
 		}
 		slowest = max(slowest, time.Since(began))
+		run.recoverClients(false)
 	}
 	t.Logf("%v; the slowest change took effect in %v", run.outcomes, slowest)
-	for outcome := range strings.FieldsSeq("entered admitted refused removed disabled transferred replaced closed disconnected") {
+	for outcome := range strings.FieldsSeq("entered admitted refused removed disabled transferred replaced closed disconnected resumed dismissed restarted") {
 		if run.outcomes[outcome] == 0 {
 			t.Errorf("no step had the outcome %q; run more", outcome)
 		}
@@ -153,7 +158,7 @@ func (run *ownersRun) joinRoom() string {
 }
 
 func (run *ownersRun) keepSession(r *ruledRoom, u *roomUser, s roomSocket, admitted bool) {
-	r.sessions = append(r.sessions, ruledSession{u, s.Participant, admitted})
+	r.sessions = append(r.sessions, ruledSession{&ruledClient{room: r, user: u, roomSocket: s, requestID: 10}, admitted})
 	s.watchRemoval()
 }
 
@@ -234,6 +239,7 @@ func (run *ownersRun) applyRules() {
 			s.admitted = s.admitted && !run.members[s.user]
 			if r.closed || run.disabled[r.owner] || run.disabled[s.user] || r.inSpace && !run.members[s.user] && !s.admitted {
 				run.outcomes["disconnected"]++
+				s.excluded = true
 			} else {
 				kept = append(kept, s)
 			}
@@ -255,7 +261,7 @@ func (run *ownersRun) compareMeetings() error {
 	}
 	for _, r := range run.rooms {
 		for _, s := range r.sessions {
-			want = append(want, r.id+" "+s.participant)
+			want = append(want, r.id+" "+s.Participant)
 		}
 	}
 	slices.Sort(got)
