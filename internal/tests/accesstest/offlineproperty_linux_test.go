@@ -55,6 +55,15 @@ func (run *ownersRun) dropClients() string {
 	return "dropped"
 }
 
+// dropSome takes half of a user's clients offline, so that they miss what happens to the user next.
+func (run *ownersRun) dropSome(u *roomUser) {
+	for _, c := range run.listClients() {
+		if c.user == u && run.random.IntN(2) == 0 {
+			run.disconnect(c)
+		}
+	}
+}
+
 // restartNode crashes the node through which no room is managed.
 func (run *ownersRun) restartNode() string {
 	if run.outcomes["restarted"] >= 3 {

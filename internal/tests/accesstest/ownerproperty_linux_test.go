@@ -165,6 +165,7 @@ func (run *ownersRun) keepSession(r *ruledRoom, u *roomUser, s roomSocket, admit
 func (run *ownersRun) toggleMember() string {
 	u, ctx := run.pickActive(), must.Context(run.t)
 	if run.members[u] = !run.members[u]; !run.members[u] {
+		run.dropSome(u)
 		actor := pickRandom(run.random, []*roomUser{u, run.moderator})
 		must.Succeed(run.t, must.Get(actor.Space(ctx, run.space.ID()))(run.t).Members().Remove(ctx, u.Account()))
 		return "removed"
@@ -184,6 +185,7 @@ func (run *ownersRun) toggleAccount() string {
 		return "skipped"
 	} else if !run.disabled[u] {
 		run.disabled[u] = true
+		run.dropSome(u)
 		run.runCtl("users", "disable", u.id)
 		return "disabled"
 	}
