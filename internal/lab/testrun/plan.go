@@ -72,12 +72,13 @@ func planCI(t *tree) plan {
 		},
 		{
 			// A node's failure, and media through eBPF.
-			testPackage("internal/tests/clustertest", "TestSecondFailure", "TestKernelFanOutFallsBackAndReturns", "TestCapabilitiesAreDropped").withSuites("cluster"),
+			testPackage("internal/tests/clustertest", "TestSecondFailure", "TestKernelFanOutFallsBackAndReturns", "TestCapabilitiesAreDropped", "TestTrafficBetweenNodesIsEncrypted").withSuites("cluster"),
 			// TURN and its packet filter in eBPF.
 			testPackage("internal/tests/turntest", "TestKernelOfAppliance", "TestGuardOfAppliance", "TestRelayProgram"),
 			testPackage("internal/tests/phonetest", "TestSoftphoneJoinsMeeting", "TestPhoneAtTrunkAddress"),
 			// The access matrix of the admin API; that of the identity API is among the packages.
-			testPackage("internal/tests/messagingtest", "TestAdminAPI"),
+			testPackage("internal/tests/messagingtest", "TestAdminAPI", "TestConverterSandbox"),
+			testPackage("internal/tests/accesstest", "TestOfflineClientDoesNotUndoItsEnd", "TestPatientRemovedAfterLeavingIsANewcomer"),
 			testPackage("internal/tests/editiontest", "TestFormingAClusterKeepsRoomRules"),
 		},
 		{
