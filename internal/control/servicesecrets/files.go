@@ -22,7 +22,8 @@ type file struct {
 	content []byte
 }
 
-func (f file) isPlain() bool { return !secretfile.IsEncrypted(f.content) }
+// isPlain leaves out an empty file, which a test restore has in place of a key.
+func (f file) isPlain() bool { return len(f.content) > 0 && !secretfile.IsEncrypted(f.content) }
 
 // readSecrets returns the secrets in a service's directory, which need not exist. It includes what an
 // interrupted restore has left, and follows no link within the directory.

@@ -182,7 +182,7 @@ func examineKeyMemory(ctx context.Context, opsSocket string) []doctor.Line {
 	found := "the KMS has its root key in memfd_secret pages"
 	if state.Protection != "memfd_secret" {
 		found = "the KMS has its root key in locked pages, because it cannot use memfd_secret; " +
-			"before Linux 6.5, that needs the kernel argument secretmem.enable=1"
+			"a container's system call filter must allow it, and older kernels need the argument secretmem.enable=1"
 	}
 	return []doctor.Line{{Status: doctor.OK, Check: "key memory", Found: found}}
 }
