@@ -66,26 +66,38 @@ func (in *incoming) isFromPhoneAt(t *trunk) bool {
 	switch isService := in.EmergencyService != ""; {
 	case in.g.isAccount(in.From.User) && (isService || isEmergency):
 		return true
-	case isAnonymous(in.From.User) && (isService || in.isEmergencyOn(t.Trunk)) && hasAccounts(in.settings):
+	case isAnonymous(in.From.User) && (isService || isEmergency && in.namesEmergencyService(t.Trunk)) && hasAccounts(in.settings):
 		return true
 	}
 	return in.IsFromRegisteredPhone()
 }
 
-// isEmergencyOn reports whether a trunk calls an emergency number that is neither a route's number
-// nor the name under which the gateway has registered with it.
-func (in *incoming) isEmergencyOn(t store.Trunk) bool {
-	called := in.Target.User
-	if t.Register && called == t.Username { // the Request-URI is the registered contact
-		if called = in.To.User; called == t.Username {
+// namesEmergencyService reports whether the Request-URI, To or Diversion names an emergency or crisis service
+// before one of them has a route's number. t is the zero value for an account.
+func (in *incoming) namesEmergencyService(t store.Trunk) bool {
+	for _, called := range []ua.Identity{in.Target, in.To, in.Diversion} {
+		if route, routed := in.settings.InboundRoute(t.Name, called.User); routed && route.Number != "*" {
 			return false
 		}
+		if isContact := t.Register && called.User == t.Username; !isContact && isEmergencyAddress(in.settings, called, t.Region) {
+			return true
+		}
 	}
-	if _, isEmergency := in.settings.ParseEmergency(called); !isEmergency {
-		return false
+	return false
+}
+
+// isEmergencyAddress reports whether a caller may expect an emergency or crisis service at an address, in the
+// region of the policy or in that of its trunk.
+func isEmergencyAddress(settings *store.Snapshot, called ua.Identity, trunkRegion string) bool {
+	if _, ok := settings.ParseEmergency(called.User); ok {
+		return true
 	}
-	route, routed := in.settings.InboundRoute(t.Name, called)
-	return !routed || route.Number == "*"
+	prefix, number := settings.Calling.OutsidePrefix, dialplan.TrimTerminator(called.User)
+	if number == store.CrisisNumber || number == prefix+store.CrisisNumber {
+		return slices.ContainsFunc([]string{settings.Policy.Region, trunkRegion}, func(region string) bool { return region == "US" || region == "CA" })
+	}
+	_, isRegional := dialplan.ParseEmergency(number, trunkRegion, prefix, nil)
+	return isRegional || strings.EqualFold(number, "sos") || strings.HasPrefix(strings.ToLower(called.URI), "urn:service:sos")
 }
 
 // mustAuthenticate reports whether a caller is challenged even with a valid meeting code: it claims
@@ -191,9 +203,6 @@ func (in *incoming) routeCall() (destination, *ua.Rejection) {
 	if called := in.findCalledUser(); called != "" {
 		return destination{person: called}, nil
 	}
-	if t := in.party.trunk; t != nil && in.isEmergencyOn(*t) { // a refusal lets a PBX try its next route
-		return destination{}, &ua.Rejection{Status: 403, Cause: causeRejected, Text: "only an account can call an emergency number"}
-	}
 	ctx, fromPhone := in.Context(), in.callsFromPhone()
 	route, routed := in.findRoute()
 	in.party.language = cmp.Or(route.Language, in.party.language)
@@ -209,6 +218,10 @@ func (in *incoming) routeCall() (destination, *ua.Rejection) {
 	switch {
 	case fromPhone:
 		return destination{person: in.Target.User}, nil
+	case in.party.trunk != nil && in.namesEmergencyService(*in.party.trunk): // a refusal lets a PBX try its next route
+		return destination{}, &ua.Rejection{Status: 403, Cause: causeRejected, Text: "only an account can call an emergency number"}
+	case in.party.trunk == nil && in.namesEmergencyService(store.Trunk{}):
+		return destination{}, &ua.Rejection{Status: 403, Cause: causeRejected, Text: "no route to that emergency or crisis service"}
 	case route.Meeting != "":
 		return classifyLookup(in.g.cfg.Link.Resolve(ctx, newRouteLookup(route)))
 	case !fallback && ambiguous:
