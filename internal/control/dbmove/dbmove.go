@@ -80,17 +80,16 @@ func Migrate(ctx context.Context, dir string, core Destination, services supervi
 		case m.url == "":
 			fmt.Fprintf(out, "%s: stays on SQLite, because %s is not set\n", m.name, m.key)
 		default:
-			if err := m.asOwner(func() error { return CheckEmpty(ctx, m.destination()) }); errors.Is(err, ErrNotEmpty) {
-				return fmt.Errorf("migrate: %s: %w; to keep its data instead, delete %s", m.key, err, m.from.Database)
-			} else if err != nil {
+			if err := m.asOwner(func() error { return checkDestination(ctx, m.destination()) }); err != nil {
 				return fmt.Errorf("migrate: %s: %w", m.key, err)
 			}
 			due = append(due, m)
 		}
 	}
-	for _, m := range due {
+	// The appliance's file goes last, because `cluster init` repeats the move only while that file exists.
+	for _, m := range slices.Backward(due) {
 		if err := m.asOwner(func() error { return m.run(ctx, version, out) }); err != nil {
-			return fmt.Errorf("migrate: %s: %w; %s is still in place: recreate the PostgreSQL database and run the command again", m.key, err, m.from.Database)
+			return fmt.Errorf("migrate: %s: %w; %s is still in place, so run the command again", m.key, err, m.from.Database)
 		}
 	}
 	return nil
@@ -100,7 +99,7 @@ func (m migration) destination() store.Config {
 	return store.Config{Database: m.url, Domains: m.from.Domains}
 }
 
-// ErrNotEmpty is the error of [CheckEmpty].
+// ErrNotEmpty is the error of [CheckEmpty] and [Migrate].
 var ErrNotEmpty = errors.New("the database is not empty, perhaps because a node has already started with it: recreate it, or name another")
 
 // CheckEmpty returns an error if a PostgreSQL database has tables of Sotto.
@@ -133,7 +132,13 @@ func (m migration) run(ctx context.Context, version string, out io.Writer) (err 
 	if snapshot.Manifest.Migrated != nil {
 		return fmt.Errorf("%w, so finish the upgrade first", store.ErrNewer)
 	}
+	if err := beginMove(ctx, m.url); err != nil {
+		return err
+	}
 	if err := snapshot.Load(ctx, m.destination()); err != nil {
+		return err
+	}
+	if err := finishMove(context.WithoutCancel(ctx), m.url); err != nil { // an interrupt must not skip the renaming
 		return err
 	}
 	file := m.from.Database

@@ -110,9 +110,14 @@ func (m Marker) IsFileLost() bool {
 }
 
 // Check returns an error that wraps [ErrLost] if a marked database is missing, has no tables, or was created
-// again by another node, or if SQLite has yet to be moved. It creates nothing, so that a restore
-// finds the database empty.
+// again by another node, or if the move from SQLite has not begun or not finished. It creates nothing, so
+// that a restore finds the database empty.
 func (m Marker) Check(ctx context.Context) error {
+	if m.usesPostgres() && !m.exists() {
+		if _, _, err := m.inspectPostgres(ctx); err != nil {
+			return err
+		}
+	}
 	if err := m.Probe(ctx); err != nil || m.usesPostgres() || !m.exists() {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,10 @@ import (
 
 // CheckInterval is how often a running process calls [Marker.Check] on PostgreSQL.
 const CheckInterval = 15 * time.Second
+
+// UnfinishedMove is a domain without migrations. Its table of versions is in a PostgreSQL database from the
+// start of a move from SQLite until the copy is verified, and no process starts on the database meanwhile.
+const UnfinishedMove = "unfinished_move"
 
 const (
 	// creationRow holds the time at which a process found the database empty. Backups include it, so a
@@ -59,6 +64,12 @@ func (m Marker) inspectPostgres(ctx context.Context) (current origin, empty bool
 		return current, false, err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
+	if domains, err := db.PostgresDomains(ctx); err != nil {
+		return current, false, err
+	} else if slices.Contains(domains, UnfinishedMove) {
+		return current, false, fmt.Errorf("%w: the move to PostgreSQL has not finished: run `sotto migrate` again on the node that began it, "+
+			"or name another database", ErrLost)
+	}
 	current.URL = m.hashURL()
 	if empty, err = db.IsEmpty(ctx); err != nil || empty {
 		return current, empty, err
@@ -114,10 +125,9 @@ func (m Marker) checkMigrated(ctx context.Context) error {
 	if info, err := os.Stat(m.SQLite); err != nil || info.Size() == 0 {
 		return nil
 	}
-	if !fileExists(m.locate(false)) || !fileExists(m.locatePosition()) {
-		if _, empty, err := m.inspectPostgres(ctx); err != nil || !empty {
-			return err
-		}
+	wasOnSQLite := fileExists(m.locate(false)) && fileExists(m.locatePosition())
+	if _, empty, err := m.inspectPostgres(ctx); err != nil || !empty && !wasOnSQLite {
+		return err
 	}
 	return fmt.Errorf("%w: %s was never moved to PostgreSQL: stop this node and run `sotto migrate`, which needs an empty database; "+
 		"to start without its data, delete that file", ErrLost, m.SQLite)
