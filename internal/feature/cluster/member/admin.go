@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,9 @@ var (
 	ErrRestart = errors.New("restarting after a change of cluster membership")
 	ErrLeft    = errors.New("left the cluster")
 )
+
+var errRunsOnSQLite = errors.New("this node still runs on SQLite: stop the node and run this command again on its machine, " +
+	"which moves its data to store.database")
 
 // Admin implements the admin API's view of the nodes, also on a single node. Set its fields before use.
 type Admin struct {
@@ -185,6 +189,10 @@ func describeClusterChange(unreached []node.ID) admin.ClusterChange {
 
 // InitCluster implements admin.Membership.
 func (a *Admin) InitCluster(_ context.Context, force bool) (admin.MembershipChange, error) {
+	if a.Member == nil && a.Settings.Store.Database == "" && !a.Settings.Cluster.WitnessOnly {
+		cfg, err := a.Reload()
+		return admin.MembershipChange{}, refuseClusterChange(cmp.Or(err, requireSharedDatabase(cfg), errRunsOnSQLite))
+	}
 	return a.becomeMember(force, Setup.Init)
 }
 

@@ -2,6 +2,7 @@ package member
 
 import (
 	"net/netip"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -79,5 +80,20 @@ func TestAdvertisedAddress(t *testing.T) {
 		if err != nil || got.String() != tt.want {
 			t.Errorf("%+v: got %s, %v", tt, got, err)
 		}
+	}
+}
+
+func TestInitRefusesNodeThatRunsOnSQLite(t *testing.T) {
+	a := &Admin{DataDir: t.TempDir(), Reload: func() (cfg config.Config, err error) {
+		cfg.Store.Database = "postgres:///sotto"
+		return cfg, nil
+	}}
+	for _, force := range []bool{false, true} {
+		if _, err := a.InitCluster(t.Context(), force); err == nil || !strings.Contains(err.Error(), "stop the node") {
+			t.Errorf("force=%v: %v", force, err)
+		}
+	}
+	if files, err := os.ReadDir(a.DataDir); err != nil || len(files) > 0 {
+		t.Errorf("the data directory has changed: %v, %v", files, err)
 	}
 }
