@@ -21,17 +21,16 @@ type modelSide struct {
 	*region
 	host    *modelUser
 	rules   wire.Door
-	meeting int
+	ended   int            // the step of the last end
 	removed map[string]int // the step of a subject's last removal
 }
 
 // modelAdmission is one decision to let a user in.
 type modelAdmission struct {
 	user          string
-	step, meeting int
+	step          int
 	enteredAt     *modelSide // during the present cut
 	removed, void bool
-	carried       bool // its meeting ended at the center, but went on at the branch
 }
 
 type modelUser struct {
@@ -112,7 +111,7 @@ func (m *admissionModel) run(steps int) {
 		case choice < 30:
 			m.note(side, "end")
 			labmust.Succeed(m.t, m.getApplication(side.region).EndMeeting(m.t.Context(), side.room))
-			side.meeting, side.host.connected, side.host.offline = m.step, false, false
+			side.ended, side.host.connected, side.host.offline = m.step, false, false
 		case choice < 32:
 			pause := time.Duration(m.rand.IntN(40)) * time.Second
 			m.note(side, "%v pass", pause)
@@ -151,7 +150,7 @@ func (side *modelSide) findEnd(a *modelAdmission) wire.Code {
 	case a == nil:
 	case a.removed || side.removed[a.user] > a.step:
 		return wire.ParticipantRemoved
-	case a.meeting != side.meeting:
+	case a.step < side.ended:
 		return wire.MeetingEnded
 	}
 	return ""
@@ -239,13 +238,12 @@ func (m *admissionModel) conclude(u *modelUser, verb string, got wire.Code, stop
 		m.want(got, entered)
 	}
 	if u.connected = got == entered || got == resumed; u.connected && !continues {
-		u.admission = &modelAdmission{user: u.name, step: m.step, meeting: side.meeting}
+		u.admission = &modelAdmission{user: u.name, step: m.step}
 		if m.branch != nil {
 			u.admission.enteredAt = side
 		}
 	}
 	if u.connected {
-		u.admission.carried = false
 		m.sessions[u.join.Participant] = u.admission
 		m.checkKeys(side)
 	}
@@ -319,7 +317,7 @@ func (m *admissionModel) checkKeys(side *modelSide) {
 
 func (m *admissionModel) beginCut() {
 	m.cutLink()
-	m.branch = &modelSide{region: m.sites.branch, rules: m.center.rules, meeting: m.center.meeting, removed: map[string]int{}}
+	m.branch = &modelSide{region: m.sites.branch, rules: m.center.rules, ended: m.center.ended, removed: map[string]int{}}
 	m.note(m.branch, "cut")
 	advanceClock(departureMemory)
 	for name, step := range m.center.removed {
@@ -327,9 +325,6 @@ func (m *admissionModel) beginCut() {
 	}
 	m.branch.host = &modelUser{visitor: m.newHost(fmt.Sprint("host", m.step)), side: m.branch}
 	for _, u := range m.users {
-		if u.admission != nil && u.admission.carried { // its fate over two cuts is not modeled
-			u.admission, u.pass, u.offline = nil, "", false
-		}
 		if u.late = nil; m.rand.IntN(2) == 0 {
 			if u.side = m.branch; u.connected {
 				u.disconnect()
@@ -348,15 +343,7 @@ func (m *admissionModel) healCut() {
 			return
 		}
 		merged[a] = true
-		rules := wire.Door{}
-		switch {
-		case a.enteredAt == branch && a.meeting == branch.meeting, a.enteredAt == nil && a.meeting == branch.meeting && a.meeting != center.meeting:
-			rules, a.carried, a.meeting = center.rules, true, center.meeting
-		case a.enteredAt == branch:
-			a.meeting = -1
-		case a.enteredAt == center:
-			rules = branch.rules
-		}
+		rules := map[*modelSide]wire.Door{branch: center.rules, center: branch.rules}[a.enteredAt]
 		if a.enteredAt = nil; predictNewcomer(rules, strings.HasPrefix(a.user, "host")) != entered {
 			a.void = true
 			m.outcomes["voided by a merge"]++
@@ -380,11 +367,11 @@ func (m *admissionModel) healCut() {
 		center.removed[name] = max(center.removed[name], step)
 	}
 	center.rules = wire.Door{Lobby: center.rules.Lobby || branch.rules.Lobby, Locked: center.rules.Locked || branch.rules.Locked}
-	m.branch = nil
+	m.branch, center.ended = nil, max(center.ended, branch.ended)
 	// The first to arrive must already find the merged meeting.
 	branch.host.side = center
 	m.conclude(branch.host, "recovers", branch.host.recover(center.region), true)
-	if branch.host.connected {
+	if m.settle(); branch.host.connected {
 		branch.host.leave()
 	}
 }

@@ -193,7 +193,8 @@ func (a Application) RemoveParticipant(ctx context.Context, roomID string, q wir
 // The next join starts a new one.
 func (a Application) EndMeeting(ctx context.Context, roomID string) error {
 	return a.withMeeting(ctx, roomID, true, func(ctx context.Context, r *room) *wire.Error {
-		if r.admission.recordEnd(ctx); r.departed.Load() {
+		unstored := r.admission.recordEnd(ctx)
+		if r.departed.Load() {
 			return refuseMoved()
 		}
 		r.mu.Lock()
@@ -203,6 +204,6 @@ func (a Application) EndMeeting(ctx context.Context, roomID string) error {
 		}
 		r.mu.Unlock()
 		r.endForAll(ctx)
-		return nil
+		return unstored
 	})
 }

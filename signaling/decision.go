@@ -155,7 +155,7 @@ func (a *roomAdmission) checkToken(p *Principal) *wire.Error {
 		return refuseApplicationToken(wire.Unauthorized, "its participant was removed")
 	case a.removals.EndsSubject(p.credential.Subject, s.IssuedAtMs):
 		return refuseApplicationToken(wire.Unauthorized, "its subject was removed, and the claim iat is missing or not later than the removal")
-	case a.removals.IsApplicationTokenForgotten(s.IssuedAtMs, time.Now()):
+	case !p.rejoined && a.removals.IsApplicationTokenForgotten(s.IssuedAtMs, time.Now()):
 		return refuseApplicationToken(wire.Unauthorized, "the room has had more removals than it remembers, and the claim iat is missing or too early")
 	}
 	return nil
@@ -178,8 +178,8 @@ func (a *roomAdmission) checkRemoval(q admissionRequest) verdict {
 		return newRecordedVerdict(removal.ByAdmin)
 	case q.starter && a.removals.VoidsAdmission(admission.Person, admission.User, admission.AtMs):
 		return newRecordedVerdict(removal.ByHost)
-	case recorded && r.Cause == removal.Ended && q.way == wayReturn:
-		return newRecordedVerdict(r.Cause)
+	case admission.AtMs != 0 && a.removals.EndsMeeting(admission.AtMs), recorded && r.Cause == removal.Ended && q.way == wayReturn:
+		return newRecordedVerdict(removal.Ended)
 	}
 	return verdict{}
 }
@@ -208,14 +208,14 @@ func (a *roomAdmission) checkReturn(q admissionRequest) verdict {
 	}
 	p := q.principal
 	c, admission := p.credential, p.credential.Admission
-	if v := a.checkMeeting(q); v.refusal != nil {
-		return v
-	}
-	if a.removals.IsForgotten(q.issuedAtMs) && len(a.access.listSessions(p.Person())) == 0 {
+	if a.removals.IsPersonForgotten(admission.Person, q.issuedAtMs) {
 		if q.issuedAtMs == 0 {
 			return voidAdmission
 		}
 		return newRevokedVerdict(grant.Revoked)
+	}
+	if v := a.checkMeeting(q); v.refusal != nil {
+		return v
 	}
 	_, replaced := a.removals.Find(p.pass.Holder) // by a change of role, which an absent client has missed
 	if replaced && !q.automatic || c.Links < a.access.links || !a.owner.acceptsRejoin(p) ||
@@ -226,11 +226,15 @@ func (a *roomAdmission) checkReturn(q admissionRequest) verdict {
 	return a.checkStay(q)
 }
 
-// checkMeeting refuses an admission to a meeting that has ended. If that meeting went on at a site that was
-// cut off, its participants come as those who entered the site did.
+// checkMeeting refuses an admission to a meeting that is over although nobody has ended it. If that meeting
+// went on at a site that was cut off, its participants come as those who entered the site did.
 func (a *roomAdmission) checkMeeting(q admissionRequest) verdict {
 	c, sides := q.principal.credential, a.removals.ListSides()
 	epoch, ended := c.Meeting.Epoch, newRecordedVerdict(removal.Ended)
+	// The others may just have left while this client was still trying to return.
+	if !q.principal.telephone.is && time.Since(time.UnixMilli(a.access.meeting.firstEpoch)) < outageGrace && time.Since(time.UnixMilli(q.issuedAtMs)) < PassLife {
+		ended = voidAdmission
+	}
 	switch {
 	case epoch == 0:
 		return verdict{}

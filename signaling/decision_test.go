@@ -189,6 +189,39 @@ func TestRejoinStopsAfterTheMeetingHasLapsed(t *testing.T) {
 	})
 }
 
+func TestRejoinIsANewcomersAfterTheOthersHaveLeft(t *testing.T) {
+	for rules, want := range map[wire.Door]wire.Code{{}: entered, {Lobby: true}: wire.InLobby} {
+		withSites(t, false, func(t *testing.T, s *sites) {
+			doctor, patient := s.newHost("doctor"), s.newVisitor("patient")
+			s.gather(s.center, doctor, patient)
+			doctor.setDoor(rules.Lobby, false)
+			patient.disconnect()
+			advanceClock(2 * window)
+			doctor.leave()
+			s.gather(s.center, s.newHost("doctor"))
+			s.want(patient.recover(s.center), want)
+		})
+	}
+}
+
+func TestEndDuringAnOutageSurvivesATakeover(t *testing.T) {
+	directory := &failingDirectory{}
+	inBubble(t, func(c *Config) { directory.Directory, c.Directory = c.Directory, directory }, func(t *testing.T, p *nodePair) {
+		host, ann := p.member("Host", true), p.member("Ann", false)
+		ann.disconnect()
+		directory.down.Store(true)
+		must[*wire.EndMeetingOK](host, &wire.EndMeeting{})
+		p.failOver(p.replicate())
+		advanceClock(5 * time.Second)
+		directory.down.Store(false)
+		advanceClock(2 * time.Second)
+		if door := labmust.Get(directory.Door(t.Context(), p.room))(t); HasMeeting(p.svc, p.room) || !door.parseRemovals().EndsMeeting(1) {
+			t.Fatalf("the room has %q", door.Barred)
+		}
+		p.connect().wantDismissal(ann.resumption(0), wire.Removed{Reason: wire.RemovedEnded})
+	})
+}
+
 func TestSlowRestartNeedsNoClick(t *testing.T) {
 	withSites(t, false, func(t *testing.T, s *sites) {
 		ann := s.newVisitor("ann")
@@ -342,7 +375,10 @@ func TestForgottenRemovalAdmitsNobody(t *testing.T) {
 				s.want(ann.attemptJoin(s.center, true), wire.ParticipantRemoved)
 				s.center.dial().refused(wire.Unauthorized, &wire.Join{Version: 1, Token: annsToken, Name: "ann"})
 				s.want(bob.recover(s.center), resumed)
-				s.want(bob.attemptJoin(s.center, true), entered)
+				advanceClock(time.Second)
+				s.center.restart()
+				s.want(bob.recover(s.center), entered)
+				s.want(ann.attemptJoin(s.center, true), wire.ParticipantRemoved)
 			})
 		})
 	}

@@ -13,7 +13,7 @@ func (r *room) prepareEnd(ctx context.Context, host *Session) (wire.Reply, *wire
 	if refusal := host.authorizeModeration(ctx); refusal != nil {
 		return nil, refusal
 	}
-	r.admission.recordEnd(ctx)
+	_ = r.admission.recordEnd(ctx) // a host must be able to end the meeting while the database is down
 	return &wire.EndMeetingOK{}, nil
 }
 
@@ -29,6 +29,7 @@ func (r *room) endMeeting(ctx context.Context, host *Session) {
 }
 
 func (r *room) endForAll(ctx context.Context) {
+	r.admission.keepUntilStored()
 	r.admission.access.endMeeting(ctx)
 	r.encryption.dismissJoiningConnector()
 	r.disconnectAll(ctx, wire.LobbyEnded, ending{

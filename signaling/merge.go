@@ -192,6 +192,9 @@ func (m *roomMerge) apply(ctx context.Context, stored roomcopy.Record) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	m.enforced = max(m.enforced, found)
+	if a.access.meeting.prevails && a.access.meeting.phase == meetingLeft { // the other side's participants are about to come
+		a.access.enterPhase(meetingInterrupted, outageGrace)
+	}
 	return nil
 }
 

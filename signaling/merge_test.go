@@ -96,6 +96,20 @@ func TestBranchsMeetingTakesUpTheCentersChanges(t *testing.T) {
 	})
 }
 
+func TestEndDuringACutReachesTheOtherSide(t *testing.T) {
+	withSites(t, true, func(t *testing.T, s *sites) {
+		before, after := s.newVisitor("before"), s.newVisitor("after")
+		s.gather(s.branch, before)
+		s.cutLink()
+		labmust.Succeed(t, s.getApplication(s.center).EndMeeting(t.Context(), s.center.room))
+		s.gather(s.branch, after)
+		s.branch.cut.Store(false)
+		advanceClock(3 * time.Second)
+		s.want(before.describeEnd(), wire.MeetingEnded)
+		s.want(after.recover(s.branch), resumed)
+	})
+}
+
 func TestCutAloneChangesNothing(t *testing.T) {
 	withSites(t, false, func(t *testing.T, s *sites) {
 		host, guest := s.newHost("host"), s.newVisitor("guest")

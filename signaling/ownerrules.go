@@ -180,6 +180,7 @@ func (o *ownerRules) endMeeting(ctx context.Context, why *wire.Error) {
 	r.admission.access.endMeeting(ctx)
 	r.encryption.dismissJoiningConnector()
 	r.disconnectAll(ctx, wire.LobbyClosed, ending{reason: wire.LeftRemoved, final: final, code: wire.CloseRemoved, text: "room closed"})
+	_ = r.admission.recordEnd(ctx) // afterward, so that no sweep gives another reason; repeated in the background
 }
 
 // isPerson reports whether a principal has joined with a join token, unlike a stream or a telephone.

@@ -172,22 +172,59 @@ func (a *roomAdmission) clearRemoval(ctx context.Context, account string) {
 	}
 }
 
-// recordEnd ends the tokens of the sessions that do not name their meeting, which are those of an earlier
-// release or of another implementation of Passes. It takes the room's lock.
-func (a *roomAdmission) recordEnd(ctx context.Context) {
+// recordEnd ends every admission so far, also on the other side of a partition. The tokens of an earlier
+// release, or of another implementation of Passes, need records of their own. It takes the room's lock.
+func (a *roomAdmission) recordEnd(ctx context.Context) *wire.Error {
 	r := a.room
-	var records []removal.Record
 	r.mu.Lock()
+	at := a.removals.GetNextTime("", time.Now())
+	var records []removal.Record
 	for _, sess := range r.seated {
-		if !sess.direct && !hasResumeClaims(sess.id) {
-			records = append(records, listSessionRecords(sess, removal.Ended, time.Now().UnixMilli())...)
+		if at = max(at, sess.principal.credential.Admission.AtMs); !sess.direct && !hasResumeClaims(sess.id) {
+			records = append(records, listSessionRecords(sess, removal.Ended, at)...)
+		}
+	}
+	a.record(append(records, removal.Record{Key: removal.EndKey, Cause: removal.Ended, AtMs: at})...)
+	r.mu.Unlock()
+	return a.storeRecords(ctx)
+}
+
+// keepUntilStored keeps a meeting that has ended in memory, and so on its standby, for as long as the
+// Directory lacks its records. It takes the room's lock.
+func (a *roomAdmission) keepUntilStored() {
+	r := a.room
+	isStored := func() bool {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		return a.unsaved == 0 || r.departed.Load()
+	}
+	if isStored() || !r.retain() {
+		return
+	}
+	r.svc.work.Go(func() {
+		defer r.svc.exit(r)
+		for !isStored() {
+			select {
+			case <-time.After(100 * time.Millisecond):
+			case <-r.svc.idle:
+				return
+			}
+		}
+	})
+}
+
+// recordPresence exempts those who are still admitted from the records that the room has dropped. The room's
+// lock is held.
+func (a *roomAdmission) recordPresence() {
+	var records []removal.Record
+	for _, sess := range a.room.seated {
+		admission := sess.principal.credential.Admission
+		if admission.Person != "" && a.removals.IsPersonForgotten(admission.Person, admission.AtMs) && a.decide(a.newStayRequest(sess)).refusal == nil {
+			records = append(records, removal.Record{Key: removal.StayedKey(admission.Person), Cause: removal.Stayed, AtMs: a.removals.GetNextTime("", time.Now())})
 		}
 	}
 	if len(records) > 0 {
 		a.record(records...)
-	}
-	r.mu.Unlock()
-	if len(records) > 0 {
-		_ = a.storeRecords(ctx) // a host must be able to end the meeting while the database is down
+		a.saveLater()
 	}
 }

@@ -207,6 +207,11 @@ func (x *restoration) resume(now time.Time) {
 	if r.admission.loaded { // the previous owner may have stored a removal after its last checkpoint, or not at all
 		r.admission.saveLater()
 	}
+	access := &r.admission.access
+	ended := r.closed && access.loaded && access.meeting.phase == meetingOver
+	if ended {
+		r.svc.access.saveMeeting(r.id, access.meeting)
+	}
 	r.breakouts.setDeadline(r.breakouts.set.Deadline())
 	r.broadcast.refreshProgram()
 	if e := &r.encryption; e.group != nil {
@@ -219,6 +224,9 @@ func (x *restoration) resume(now time.Time) {
 	}
 	r.mu.Unlock()
 
+	if ended {
+		r.admission.keepUntilStored()
+	}
 	if x.state.closed {
 		r.close(context.Background())
 	}

@@ -63,6 +63,7 @@ func (a *roomAdmission) sweep(ctx context.Context) {
 	r := a.room
 	r.mu.Lock()
 	list := a.listPresences(ctx)
+	a.recordPresence()
 	r.mu.Unlock()
 	var refused []presence
 	for _, p := range list {

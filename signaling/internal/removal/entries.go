@@ -122,6 +122,7 @@ func (l List) Format(now time.Time) (entries []string) {
 		case strings.HasPrefix(r.Key, subjectPrefix):
 			released = append(released, r.Key+":"+at)
 			continue
+		case r.Key == EndKey:
 		case r.Cause == Ended:
 			released = append(released, endedPrefix+r.Key)
 		case r.Cause != Stayed:

@@ -25,6 +25,8 @@ const (
 	MaxRecords = 2000
 	// MaxUsers bounds the records of accounts and subjects that must knock.
 	MaxUsers = 500
+	// maxStayed bounds the records with the cause Stayed, whose loss admits nobody.
+	maxStayed = 2000
 	// MaxAge is how long a removal is remembered.
 	MaxAge = 30 * 24 * time.Hour
 	// tokenAge exceeds the lifetime of rejoin tokens and of applications' tokens.
@@ -40,11 +42,12 @@ const (
 	ByAdmin Cause = "admin"
 	// Unknown marks an entry of an earlier release, which has no time either.
 	Unknown Cause = "unknown"
-	// Ended marks a token without an epoch whose meeting a host has ended.
+	// Ended marks the end of a meeting, or a token of it that has no admission.
 	Ended Cause = "ended"
 	// RoleChanged marks a holder that was replaced by one with another role.
 	RoleChanged Cause = "role"
-	// Stayed marks a person who was present when another session of the same user was removed.
+	// Stayed marks a person who was present, and so not meant by an earlier record of its user or by one that
+	// was dropped.
 	Stayed Cause = "stayed"
 )
 
@@ -66,6 +69,9 @@ const (
 	// allUsersKey stands for the records of users that did not fit.
 	allUsersKey = userPrefix + "*"
 )
+
+// EndKey is the key that ends all earlier admissions. No ID has a colon.
+const EndKey = "meeting:"
 
 // SubjectKey is the key that ends the tokens and admissions of an application's user, by its hash.
 func SubjectKey(hash string) string { return subjectPrefix + hash }
@@ -170,6 +176,12 @@ func (l List) EndsSubject(hash string, sinceMs int64) bool {
 	return ok && sinceMs <= r.AtMs
 }
 
+// EndsMeeting reports whether the meeting was ended at or after a time.
+func (l List) EndsMeeting(sinceMs int64) bool {
+	r, ok := l.records[EndKey]
+	return ok && sinceMs <= r.AtMs
+}
+
 // VoidsAdmission reports whether another session of a person's user was removed at or after a time,
 // while the person was not present.
 func (l List) VoidsAdmission(person, user string, sinceMs int64) bool {
@@ -191,15 +203,21 @@ func (l List) IsForgotten(issuedAtMs int64) bool {
 	return l.forgottenMs != 0 && issuedAtMs <= l.forgottenMs
 }
 
+// IsPersonForgotten is IsForgotten for the token of a person who may have been present since.
+func (l List) IsPersonForgotten(person string, issuedAtMs int64) bool {
+	return l.IsForgotten(issuedAtMs) && l.IsForgotten(l.records[StayedKey(person)].AtMs)
+}
+
 // IsApplicationTokenForgotten is IsForgotten for a token whose time may be missing.
 func (l List) IsApplicationTokenForgotten(issuedAtMs int64, now time.Time) bool {
 	return l.IsForgotten(issuedAtMs) && now.Sub(time.UnixMilli(l.forgottenMs)) <= apptoken.MaxLifetime+apptoken.MaxSkew
 }
 
-// GetNextTime returns the present time, or the first that follows the records of a user. Those may
-// have the time of an application's clock.
+// GetNextTime returns the present time, or the first that follows the records that concern a user. Those
+// may have the time of another clock.
 func (l List) GetNextTime(user string, now time.Time) int64 {
-	return max(now.UnixMilli(), l.records[SubjectKey(user)].AtMs+1, l.users[user]+1, l.records[allUsersKey].AtMs+1)
+	return max(now.UnixMilli(), l.records[SubjectKey(user)].AtMs+1, l.users[user]+1, l.records[allUsersKey].AtMs+1,
+		l.records[EndKey].AtMs+1, l.forgottenMs+1)
 }
 
 // prune applies the bounds, and returns the records from the oldest to the newest.
@@ -207,12 +225,16 @@ func (l *List) prune(now time.Time) (kept []Record) {
 	all := slices.SortedFunc(maps.Values(l.records), func(a, b Record) int {
 		return cmp.Or(cmp.Compare(b.AtMs, a.AtMs), cmp.Compare(b.Key, a.Key))
 	})
-	var users, others int
+	var users, stayed, others int
 	allUsers := Record{Key: allUsersKey, Cause: ByAdmin}
 	for _, r := range all {
 		age := now.Sub(time.UnixMilli(r.AtMs))
 		switch {
-		case isUser(r) && age > MaxAge, r.Cause == Stayed && age > MaxAge, (r.Cause == Ended || r.Cause == RoleChanged) && age > tokenAge:
+		case r.Key == EndKey && age <= MaxAge:
+			kept = append(kept, r)
+		case r.Cause == Stayed && age <= MaxAge && stayed < maxStayed:
+			stayed, kept = stayed+1, append(kept, r)
+		case isUser(r) && age > MaxAge, r.Cause == Stayed, (r.Cause == Ended || r.Cause == RoleChanged) && age > tokenAge:
 		case isUser(r) && (users == MaxUsers || r.Key == allUsersKey):
 			allUsers.AtMs = max(allUsers.AtMs, r.AtMs)
 		case isUser(r):
