@@ -2095,7 +2095,7 @@ function Zn(e, t) {
 		}
 	});
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/algorithm.js
+// node_modules/@hpke/common/esm/src/algorithm.js
 async function Qn() {
 	if (Xn !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
@@ -2198,7 +2198,7 @@ function hr(e, t) {
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/kdfs/hkdf.js
+// node_modules/@hpke/common/esm/src/kdfs/hkdf.js
 var gr = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
@@ -2756,7 +2756,7 @@ var Nr = class extends $n {
 		}
 	}
 };
-// ../../main/web/node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
+// node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
 function Pr(e) {
 	switch (e) {
 		case tr.DhkemP256HkdfSha256: return Dr;
@@ -2919,7 +2919,7 @@ var Fr = class extends Nr {
 		});
 	}
 }, Rr = ["encrypt", "decrypt"];
-// ../../main/web/node_modules/@hpke/common/esm/src/utils/noble.js
+// node_modules/@hpke/common/esm/src/utils/noble.js
 function zr(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
@@ -2972,7 +2972,7 @@ function Jr(e, t, n, r) {
 function Yr(e = 32) {
 	return pr().getRandomValues(new Uint8Array(e));
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/curve/modular.js
+// node_modules/@hpke/common/esm/src/curve/modular.js
 function Xr(e, t) {
 	let n = e % t;
 	return n >= 0n ? n : t + n;
@@ -2982,7 +2982,7 @@ function Zr(e, t, n) {
 	for (; t-- > rr;) r *= r, r %= n;
 	return r;
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/curve/curve.js
+// node_modules/@hpke/common/esm/src/curve/curve.js
 function Qr(e, t) {
 	return function(n) {
 		let r = e(n);
@@ -2992,7 +2992,7 @@ function Qr(e, t) {
 		};
 	};
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/curve/montgomery.js
+// node_modules/@hpke/common/esm/src/curve/montgomery.js
 function $r(e, t) {
 	return e + t - (t >> ir << ir);
 }
@@ -3085,7 +3085,7 @@ function ni(e) {
 		lengths: re
 	});
 }
-// ../../main/web/node_modules/@hpke/common/esm/src/curve/x25519.js
+// node_modules/@hpke/common/esm/src/curve/x25519.js
 var ri = 1n, ii = 2n, ai = 3n, oi = 5n, si = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
 function ci(e) {
 	let t = 10n, n = 80n, r = si, i = e * e % r * e % r, a = Zr(Zr(i, ii, r) * i % r, ri, r) * e % r, o = Zr(a, oi, r) * a % r, s = Zr(o, t, r) * o % r, c = Zr(s, 20n, r) * s % r, l = Zr(c, 40n, r) * c % r;
@@ -3528,13 +3528,13 @@ var va = async (...e) => (await _a()).verify(...e), ya = class extends $n {
 		throw new Yn("Export only");
 	}
 };
-// ../../main/web/node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
+// node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
 function Ca() {
 	return new Promise((e, t) => {
 		t(new Yn("Not supported"));
 	});
 }
-// ../../main/web/node_modules/@hpke/core/esm/src/exporterContext.js
+// node_modules/@hpke/core/esm/src/exporterContext.js
 var wa = new Uint8Array([
 	115,
 	101,
@@ -3647,7 +3647,7 @@ var wa = new Uint8Array([
 	}
 };
 ja = /* @__PURE__ */ new WeakMap();
-// ../../main/web/node_modules/@hpke/core/esm/src/recipientContext.js
+// node_modules/@hpke/core/esm/src/recipientContext.js
 var Na = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
@@ -3675,7 +3675,7 @@ var Na = function(e, t, n, r) {
 	}
 };
 Fa = /* @__PURE__ */ new WeakMap();
-// ../../main/web/node_modules/@hpke/core/esm/src/senderContext.js
+// node_modules/@hpke/core/esm/src/senderContext.js
 var La = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
@@ -3708,7 +3708,7 @@ var La = function(e, t, n, r) {
 	}
 };
 za = /* @__PURE__ */ new WeakMap();
-// ../../main/web/node_modules/@hpke/core/esm/src/cipherSuiteNative.js
+// node_modules/@hpke/core/esm/src/cipherSuiteNative.js
 var Va = new Uint8Array([
 	98,
 	97,
@@ -4083,7 +4083,7 @@ var Va = new Uint8Array([
 		});
 	}
 };
-// ../../main/web/node_modules/ts-mls/dist/src/util/byteArray.js
+// node_modules/ts-mls/dist/src/util/byteArray.js
 function M(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
@@ -4119,7 +4119,7 @@ function co(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
+// node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
 function lo(e, t) {
 	return {
 		async digest(n) {
@@ -4141,7 +4141,7 @@ function uo(e, t) {
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
+// node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
 function fo(e) {
 	return {
 		async extract(t, n) {
@@ -4155,7 +4155,7 @@ function fo(e) {
 		size: e.hashSize
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
+// node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
 var po = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
 } }, mo = class extends Error {
@@ -4187,7 +4187,7 @@ var po = { randomBytes(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
+// node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
 async function yo(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
@@ -4790,7 +4790,7 @@ function Ts(e) {
 		export: async (t, n) => new Uint8Array(await e.export(v(t), n))
 	};
 }
-// ../../main/web/node_modules/@noble/hashes/_u64.js
+// node_modules/@noble/hashes/_u64.js
 var Es = /* @__PURE__ */ BigInt(2 ** 32 - 1), Ds = /* @__PURE__ */ BigInt(32);
 function Os(e, t = !1) {
 	return t ? {
@@ -4810,7 +4810,7 @@ function ks(e, t = !1) {
 	return [r, i];
 }
 var As = (e, t, n) => e << n | t >>> 32 - n, js = (e, t, n) => t << n | e >>> 32 - n, Ms = (e, t, n) => t << n - 32 | e >>> 64 - n, Ns = (e, t, n) => e << n - 32 | t >>> 64 - n;
-// ../../main/web/node_modules/@noble/hashes/utils.js
+// node_modules/@noble/hashes/utils.js
 function Ps(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
@@ -6717,7 +6717,7 @@ async function Ru(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
-// ../../main/web/node_modules/ts-mls/dist/src/codec/tlsDecoder.js
+// node_modules/ts-mls/dist/src/codec/tlsDecoder.js
 function L(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
@@ -6780,7 +6780,7 @@ function Uu(e) {
 function Wu() {
 	return () => void 0;
 }
-// ../../main/web/node_modules/ts-mls/dist/src/codec/tlsEncoder.js
+// node_modules/ts-mls/dist/src/codec/tlsEncoder.js
 function z(e) {
 	return (t) => {
 		let [n, r] = e(t), i = new ArrayBuffer(n);
@@ -6941,7 +6941,7 @@ function sd(e) {
 function cd(e) {
 	return L(G(R([ed, e], (e, t) => [e, t])), (e) => new Map(e));
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/hash.js
+// node_modules/ts-mls/dist/src/crypto/hash.js
 function ld(e, t, n) {
 	return n.digest(ud(e, t));
 }
@@ -6949,7 +6949,7 @@ function ud(e, t) {
 	let n = new TextEncoder().encode(e);
 	return z(Gu([H, H]))([n, t]);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/codec/optional.js
+// node_modules/ts-mls/dist/src/codec/optional.js
 function dd(e) {
 	return (t) => {
 		if (t) {
@@ -6972,7 +6972,7 @@ function fd(e) {
 		return [void 0, 1];
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/util/enumHelpers.js
+// node_modules/ts-mls/dist/src/util/enumHelpers.js
 function pd(e) {
 	return (t) => Object.values(e).includes(t) ? md(e)[t] : void 0;
 }
@@ -6994,7 +6994,7 @@ function gd(e) {
 		return n === void 0 ? Number(t) : n;
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/ciphersuite.js
+// node_modules/ts-mls/dist/src/crypto/ciphersuite.js
 var _d = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
@@ -7022,14 +7022,14 @@ var _d = {
 	external_pub: 4,
 	external_senders: 5
 }, xd = B(Yu, (e) => bd[e]), Sd = zu(Xu, pd(bd));
-// ../../main/web/node_modules/ts-mls/dist/src/util/constantTimeCompare.js
+// node_modules/ts-mls/dist/src/util/constantTimeCompare.js
 function Cd(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
-// ../../main/web/node_modules/ts-mls/dist/src/extension.js
+// node_modules/ts-mls/dist/src/extension.js
 var wd = (e) => typeof e == "number" ? Yu(e) : xd(e), Td = Vu(Sd, Xu), Ed = V([wd, H], (e) => [e.extensionType, e.extensionData]), Dd = R([Td, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
@@ -7043,14 +7043,14 @@ function kd(e) {
 function Ad(e) {
 	return typeof e == "number" ? e : bd[e];
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/signature.js
+// node_modules/ts-mls/dist/src/crypto/signature.js
 async function jd(e, t, n, r) {
 	return r.sign(e, z(Gu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 async function Md(e, t, n, r, i) {
 	return i.verify(e, z(Gu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/protocolVersion.js
+// node_modules/ts-mls/dist/src/protocolVersion.js
 var Nd = { mls10: 1 }, Pd = B(Yu, (e) => Nd[e]), Fd = zu(Xu, pd(Nd)), Id = {
 	basic: 1,
 	x509: 2
@@ -7265,7 +7265,7 @@ function Tf(e, t, n, r) {
 function Ef(e, t) {
 	return Md(e.signaturePublicKey, "LeafNodeTBS", z(gf)(e), e.signature, t);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/keyPackage.js
+// node_modules/ts-mls/dist/src/keyPackage.js
 var Df = V([
 	Pd,
 	vd,
@@ -7331,7 +7331,7 @@ async function Pf(e, t, n, r, i, a, o) {
 		privatePackage: l
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/kdf.js
+// node_modules/ts-mls/dist/src/crypto/kdf.js
 function Ff(e, t, n, r, i) {
 	return i.expand(e, z(Gu([
 		Yu,
@@ -7346,7 +7346,7 @@ function Ff(e, t, n, r, i) {
 async function K(e, t, n) {
 	return Ff(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/presharedkey.js
+// node_modules/ts-mls/dist/src/presharedkey.js
 var If = {
 	external: 1,
 	resumption: 2
@@ -7408,7 +7408,7 @@ async function Xf(e, t, n, r, i, a) {
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/defaultProposalType.js
+// node_modules/ts-mls/dist/src/defaultProposalType.js
 var Zf = {
 	add: 1,
 	update: 2,
@@ -7506,14 +7506,14 @@ var jp = Vu(Bu($f, (e) => {
 		}));
 	}
 });
-// ../../main/web/node_modules/ts-mls/dist/src/crypto/hpke.js
+// node_modules/ts-mls/dist/src/crypto/hpke.js
 function zp(e, t, n, r, i) {
 	return i.seal(e, r, z(Gu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
 function Bp(e, t, n, r, i, a) {
 	return a.open(e, r, i, z(Gu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-// ../../main/web/node_modules/ts-mls/dist/src/groupContext.js
+// node_modules/ts-mls/dist/src/groupContext.js
 var Vp = V([
 	Pd,
 	vd,
@@ -7554,7 +7554,7 @@ async function Up(e, t, n, r) {
 async function Wp(e, t, n, r) {
 	return Ff(await r.extract(t, n), "joiner", z(Vp)(e), r.size, r);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/nodeType.js
+// node_modules/ts-mls/dist/src/nodeType.js
 var Gp = {
 	leaf: 1,
 	parent: 2
@@ -7575,7 +7575,7 @@ var Gp = {
 	parentHash: t,
 	unmergedLeaves: n
 }));
-// ../../main/web/node_modules/ts-mls/dist/src/treemath.js
+// node_modules/ts-mls/dist/src/treemath.js
 function q(e) {
 	return e;
 }
@@ -7649,7 +7649,7 @@ function cm(e, t) {
 function lm(e, t, n) {
 	return sm(e, X(n)).includes(t);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/ratchetTree.js
+// node_modules/ts-mls/dist/src/ratchetTree.js
 var um = (e) => {
 	switch (e.nodeType) {
 		case "parent": return V([Kp, Jp], (e) => [e.nodeType, e.parent])(e);
@@ -7814,7 +7814,7 @@ function jm(e, t) {
 	if (n === void 0 || n.nodeType === "parent") throw new N("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
-// ../../main/web/node_modules/ts-mls/dist/src/treeHash.js
+// node_modules/ts-mls/dist/src/treeHash.js
 var Mm = V([
 	Kp,
 	Zu,
@@ -7888,7 +7888,7 @@ async function zm(e, t, n) {
 		}, n);
 	}
 }
-// ../../main/web/node_modules/ts-mls/dist/src/parentHash.js
+// node_modules/ts-mls/dist/src/parentHash.js
 var Bm = V([
 	H,
 	H,
@@ -7947,7 +7947,7 @@ async function Gm(e, t, n) {
 	};
 	return [await n.digest(z(Bm)(c)), i];
 }
-// ../../main/web/node_modules/ts-mls/dist/src/hpkeCiphertext.js
+// node_modules/ts-mls/dist/src/hpkeCiphertext.js
 var Km = V([H, H], (e) => [e.kemOutput, e.ciphertext]), qm = R([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
@@ -8087,7 +8087,7 @@ function ah(e, t, n, r) {
 	};
 	throw new N("Could not find common ancestor");
 }
-// ../../main/web/node_modules/ts-mls/dist/src/commit.js
+// node_modules/ts-mls/dist/src/commit.js
 var oh = V([W(Lp), dd(Xm)], (e) => [e.proposals, e.path]), sh = R([G(Rp), fd(Zm)], (e, t) => ({
 	proposals: e,
 	path: t
@@ -8257,7 +8257,7 @@ async function Vh(e, t, n, r, i, a, o) {
 		signature: c
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/authenticatedContent.js
+// node_modules/ts-mls/dist/src/authenticatedContent.js
 var Hh = V([
 	fh,
 	kh,
@@ -8281,7 +8281,7 @@ function Gh(e, t, n, r) {
 function Kh(e, t) {
 	return ld("MLS 1.0 Proposal Reference", z(Hh)(e), t);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/groupInfo.js
+// node_modules/ts-mls/dist/src/groupInfo.js
 var qh = V([
 	Vp,
 	W(Ed),
@@ -8359,7 +8359,7 @@ async function ag(e, t, n, r, i) {
 		keySchedule: s
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/secretTree.js
+// node_modules/ts-mls/dist/src/secretTree.js
 var og = V([
 	H,
 	Zu,
@@ -8405,7 +8405,7 @@ async function mg(e, t, n) {
 		unusedGenerations: {}
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/transcriptHash.js
+// node_modules/ts-mls/dist/src/transcriptHash.js
 var hg = V([
 	fh,
 	kh,
@@ -8423,7 +8423,7 @@ function _g(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-// ../../main/web/node_modules/ts-mls/dist/src/groupSecrets.js
+// node_modules/ts-mls/dist/src/groupSecrets.js
 var vg = V([
 	H,
 	dd(H),
@@ -8482,7 +8482,7 @@ async function kg(e, t, n, r) {
 	if (i === void 0) throw new N("No matching secret found");
 	return yg(await Bp(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
-// ../../main/web/node_modules/ts-mls/dist/src/pathSecrets.js
+// node_modules/ts-mls/dist/src/pathSecrets.js
 function Ag(e) {
 	return e.reduce((e, t) => ({
 		...e,
@@ -8531,7 +8531,7 @@ async function Fg(e, t, n) {
 		privateKeys: Object.fromEntries(r)
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/unappliedProposals.js
+// node_modules/ts-mls/dist/src/unappliedProposals.js
 var Ig = V([Sp, dd(Zu)], (e) => [e.proposal, e.senderLeafIndex]), Lg = R([jp, fd(Qu)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
@@ -8547,7 +8547,7 @@ function Rg(e, t, n, r) {
 		}
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/pskIndex.js
+// node_modules/ts-mls/dist/src/pskIndex.js
 var zg = { findPsk(e) {} };
 async function Bg(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
@@ -8556,7 +8556,7 @@ async function Bg(e, t, n, r) {
 		return [await Xf(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
-// ../../main/web/node_modules/ts-mls/dist/src/util/addToMap.js
+// node_modules/ts-mls/dist/src/util/addToMap.js
 function Vg(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
@@ -8938,7 +8938,7 @@ function g_(e, t) {
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
-// ../../main/web/node_modules/ts-mls/dist/src/publicMessage.js
+// node_modules/ts-mls/dist/src/publicMessage.js
 var __ = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
@@ -8997,7 +8997,7 @@ function S_(e, t) {
 		return e[0];
 	}
 }
-// ../../main/web/node_modules/ts-mls/dist/src/messageProtectionPublic.js
+// node_modules/ts-mls/dist/src/messageProtectionPublic.js
 async function C_(e, t, n, r) {
 	if (n.content.contentType === "application") throw new go("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
@@ -9031,7 +9031,7 @@ async function w_(e, t, n, r, i, a) {
 		auth: r.auth
 	};
 }
-// ../../main/web/node_modules/ts-mls/dist/src/createCommit.js
+// node_modules/ts-mls/dist/src/createCommit.js
 var T_ = () => {
 	throw Error("mls: PrivateMessage is not supported");
 };
@@ -9178,7 +9178,7 @@ function P_(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
-// ../../main/web/node_modules/ts-mls/dist/src/privateMessage.js
+// node_modules/ts-mls/dist/src/privateMessage.js
 var F_ = V([
 	H,
 	$u,
@@ -9242,7 +9242,7 @@ var F_ = V([
 	...t,
 	version: e
 })), K_ = () => "accept";
-// ../../main/web/node_modules/ts-mls/dist/src/processMessages.js
+// node_modules/ts-mls/dist/src/processMessages.js
 async function q_(e, t, n, r, i = K_) {
 	if (t.content.epoch < e.groupContext.epoch) throw new N("Cannot process message, epoch too old");
 	let a = await w_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
@@ -11612,7 +11612,7 @@ var Lb = class {
 	}
 }, zb = (e, t, n) => new Rb(e, t).update(n).digest();
 zb.create = (e, t) => new Rb(e, t);
-// ../../main/web/node_modules/@noble/hashes/hkdf.js
+// node_modules/@noble/hashes/hkdf.js
 function Bb(e, t, n) {
 	return Ls(e), n === void 0 && (n = new Uint8Array(e.outputLen)), zb(e, n, t);
 }
@@ -11627,7 +11627,7 @@ function Ub(e, t, n, r = 32) {
 	for (let e = 0; e < a; e++) Vb[0] = e + 1, c.update(e === 0 ? Hb : l).update(n).update(Vb).digestInto(l), o.set(l, i * e), s._cloneInto(c);
 	return s.destroy(), c.destroy(), Vs(l, Vb), o.slice(0, r);
 }
-// ../../main/web/node_modules/@noble/hashes/_md.js
+// node_modules/@noble/hashes/_md.js
 function Wb(e, t, n) {
 	return e & t ^ ~e & n;
 }
