@@ -561,6 +561,8 @@ export default {
   'error.misdirected': 'You cannot use your account at this address.',
   'hint.misdirected': 'Open the site at the address your administrator gave you and sign in there.',
   'hint.misdirected.to': 'Open {address} and sign in there.',
+  'error.removed': 'You were removed from the meeting.',
+  'hint.removed': 'Ask the host if you want to join again.',
   'error.meeting_ended': 'The host ended the meeting.',
   'hint.meeting_ended': 'You can use the same link for the next meeting.',
   'error.meeting_limit': 'You have created too many meetings.',

@@ -562,6 +562,8 @@ export default {
   'error.misdirected': 'このアドレスでは、アカウントを利用できません。',
   'hint.misdirected': '案内された正しいアドレスでサイトを開き、サインインしてください。',
   'hint.misdirected.to': '{address} を開いて、サインインしてください。',
+  'error.removed': 'この会議から退出となりました。',
+  'hint.removed': 'もう一度参加するには、主催者にお問い合わせください。',
   'error.meeting_ended': '主催者が会議を終了しました。',
   'hint.meeting_ended': '次回の会議にも同じリンクで参加できます。',
   'error.meeting_limit': '作成できる会議の上限に達しました。',

@@ -1,0 +1,2 @@
+
+export{n as sendStoredChanges}from"./leases-CZD96PXR.js";

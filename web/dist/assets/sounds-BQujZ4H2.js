@@ -1,0 +1,2 @@
+
+export{n as playSound}from"./sounds-BU_UQJL_.js";

@@ -1,2 +1,0 @@
-
-export{n as playSound}from"./sounds-ZpkS3PH0.js";
