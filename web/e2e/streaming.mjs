@@ -68,7 +68,9 @@ export async function fillStreamDialog({ page }, destination, key, protection) {
     await page.click('.menu [data-action=stream]')
   }
   await page.selectOption('#stream-destination', destination)
-  await page.waitForSelector(`[data-dialog=stream] [data-protection=${protection}]`, { timeout: 60_000 })
+  // The dialog has no note about protection in an unencrypted meeting.
+  if (protection === 'unencrypted') await page.waitForSelector('[data-dialog=stream] [data-protection]', { state: 'detached', timeout: 60_000 })
+  else await page.waitForSelector(`[data-dialog=stream] [data-protection=${protection}]`, { timeout: 60_000 })
   if (key) await page.fill('#stream-key', key)
 }
 

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { after, before, test } from 'node:test'
 import { approveConnector } from './approval.mjs'
-import { decline } from './consent.mjs'
+import { agree, decline } from './consent.mjs'
 import { chromium, link, pictures, sameSecurityCode, Server, until } from './lab.mjs'
 import { awaitLive, awaitSegment, fillStreamDialog, listConnectors, listenRtmp, listSegments, toggleStream } from './streaming.mjs'
 import { unless } from './suites.mjs'
@@ -196,9 +196,11 @@ test('a stream ends when the host that started it is removed', slow, async () =>
   await ann.do((participant) => window.sotto.ask('moderate', { action: 'make-host', participant }), other)
   // Without encryption the stream has no sponsor, so only the rejoin token ties it to its host.
   await ann.do(() => window.sotto.setEncryption('off'))
+  await Promise.all([agree(ann), agree(ben)])
   await fillStreamDialog(ann, 'Intranet', 'removed-host', 'unencrypted')
   await toggleStream(ann)
   await until('Ben sees the stream', () => isStreaming(ben))
   await ben.do((participant) => window.sotto.ask('moderate', { action: 'remove', participant }), starter)
-  await until('the stream has ended', async () => !await isStreaming(ben) && ctl('stream', room).status !== 0)
+  await until('the stream has left the meeting', async () => !await isStreaming(ben))
+  await until('the connector has ended the stream', () => /a host has ended the stream/.test(ctl('stream', room).stdout))
 })
