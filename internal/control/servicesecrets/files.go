@@ -22,15 +22,15 @@ type file struct {
 	content []byte
 }
 
-// isPlain leaves out an empty file, which a test restore has in place of a key.
-func (f file) isPlain() bool { return len(f.content) > 0 && !secretfile.IsEncrypted(f.content) }
+func (f file) isPlain() bool { return !secretfile.IsEncrypted(f.content) }
 
 // readSecrets returns the secrets in a service's directory, which need not exist. It includes what an
-// interrupted restore has left, and follows no link within the directory.
+// interrupted restore has left, and follows no link within the directory. It omits empty files, which
+// a staged backup has in place of its keys.
 func readSecrets(dir string) (files []file, _ error) {
 	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
 		if f := (file{path: filepath.Join(dir, name)}); err == nil && entry.Type().IsRegular() && secretfile.HasSecretName(name) {
-			if f.content, err = atomicfile.Read(f.path, maxSecretBytes); err == nil && (!f.isPlain() || secretfile.IsSecret(name, f.content)) {
+			if f.content, err = atomicfile.Read(f.path, maxSecretBytes); err == nil && len(f.content) > 0 && (!f.isPlain() || secretfile.IsSecret(name, f.content)) {
 				files = append(files, f)
 			}
 		}

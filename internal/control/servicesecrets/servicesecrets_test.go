@@ -1,6 +1,7 @@
 package servicesecrets
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 )
 
 func TestEmptyFileIsNoUnencryptedKey(t *testing.T) {
@@ -20,5 +22,18 @@ func TestEmptyFileIsNoUnencryptedKey(t *testing.T) {
 		if got := must.Get(m.Examine())(t).Unencrypted; len(got) != want {
 			t.Errorf("with %q, the services with plain keys are %q", content, got)
 		}
+	}
+}
+
+func TestEmptyFileNeedsNoStorageKey(t *testing.T) {
+	dir, key := t.TempDir(), secretfile.Key{1}
+	file := filepath.Join(dir, "static-seed")
+	must.Succeed(t, os.WriteFile(file, nil, 0o600))
+	must.Succeed(t, checkKeyUnused(dir, os.ErrNotExist))
+	must.Succeed(t, decryptSecrets(dir, key))
+
+	must.Succeed(t, os.WriteFile(file, key.Encrypt([]byte("a seed")), 0o600))
+	if err := checkKeyUnused(dir, os.ErrNotExist); !errors.Is(err, errUnrecoverable) {
+		t.Errorf("with an encrypted file, the error is %v", err)
 	}
 }
