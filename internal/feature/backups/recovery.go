@@ -128,9 +128,11 @@ func (c RecoverConfig) restoreNode(ctx context.Context, managed bool, out io.Wri
 	c.protectSealKey = managed
 	// With the storage keys in place, no secret is restored unencrypted. A restore that is refused
 	// must not change the protection of existing data.
-	protect := func() { c.protectServiceKeys(ctx, node, out) }
+	protect := func() error { return c.protectServiceKeys(ctx, node, out) }
 	if managed && (isNew || c.Force && node.describeSecrets(nil).HasCredentials()) {
-		protect()
+		if err := protect(); err != nil {
+			return err
+		}
 	} else if managed {
 		c.beforeApply = protect
 	}

@@ -40,8 +40,8 @@ type RestoreConfig struct {
 
 	kit            recoverykit.Kit // supplies the secrets that no file does
 	kitFile        string
-	protectSealKey bool   // install it as a systemd credential
-	beforeApply    func() // called once all parts are checked; may be nil
+	protectSealKey bool         // install it as a systemd credential
+	beforeApply    func() error // called once all parts are checked; may be nil
 }
 
 // FromDestination reports whether From is a directory or a bucket, as opposed to one file.
@@ -125,11 +125,13 @@ func Restore(ctx context.Context, c RestoreConfig, targets []Target, out io.Writ
 	if err := r.checkManifests(ctx); err != nil {
 		r.reportDefect("cannot read the manifests: %v", err)
 	}
+	if c.beforeApply != nil {
+		if err := c.beforeApply(); err != nil {
+			return err
+		}
+	}
 	if err := r.beginLine(); err != nil {
 		return err
-	}
-	if c.beforeApply != nil {
-		c.beforeApply()
 	}
 	for i, j := range r.jobs {
 		if err := j.apply(ctx, out); err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
@@ -109,20 +110,28 @@ func (n Node) describeSecrets(sealKey []byte) servicesecrets.Machine {
 	return servicesecrets.Machine{DataDir: n.Core.Dir, Services: n.Services, SealKey: sealKey}
 }
 
-// protectServiceKeys only warns, because a machine without systemd credentials must still be restored.
-func (c RestoreConfig) protectServiceKeys(ctx context.Context, node Node, out io.Writer) {
+// protectServiceKeys fails on a machine that has credentials. On any other it only warns, because a machine
+// that cannot create them must still be restored.
+func (c RestoreConfig) protectServiceKeys(ctx context.Context, node Node, out io.Writer) error {
 	var key []byte
 	var err error
 	if c.hasSealKey() {
 		key, err = c.readSealKey()
 		defer clear(key)
 	}
+	secrets := node.describeSecrets(key)
 	if err == nil {
-		err = node.describeSecrets(key).Protect(ctx)
+		err = secrets.Protect(ctx)
 	}
-	if err != nil {
+	hasSealCredential := sealkey.HasCredential(datadir.KMSSealKey(datadir.OfService(node.Core.Dir, "kms")))
+	switch {
+	case err == nil:
+	case hasSealCredential || secrets.HasCredentials():
+		return fmt.Errorf("restore: protect the services' keys: %w\nno data was restored; correct that and repeat the command", err)
+	default:
 		fmt.Fprintf(out, "warning: cannot protect the services' keys with systemd credentials: %v\n", err)
 	}
+	return nil
 }
 
 // writeSealKey writes the key as the owner of its directory. A different key is renamed and never

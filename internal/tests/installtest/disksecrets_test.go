@@ -149,6 +149,12 @@ func runTrialRestore(m *machine, known secrets) {
 }
 
 func runRestores(m *machine, known secrets) {
+	// A storage key cannot be created, so its service's secrets would be restored unencrypted.
+	m.run(stopUnits + "rm -r " + servicesDir + `/identity*; cd /usr/bin; mv systemd-creds systemd-creds.real
+		printf '#!/bin/sh\ncase "$*" in encrypt*identity*) exit 1;; esac\nexec $0.real "$@"\n' > systemd-creds; chmod +x systemd-creds`)
+	m.expectFailure("sotto restore --force --kit - < /run/kit", "no data was restored")
+	m.run("mv /usr/bin/systemd-creds{.real,}")
+
 	for _, script := range []string{
 		readBlock(m.t, "operate/backup.md", "sotto restore --force --kit"),
 		readBlock(m.t, "operate/backup.md", "sotto identity restore --force"),
@@ -193,7 +199,7 @@ func runKeyReplacement(m *machine, known secrets) {
 
 	before, after := secrets{}, secrets{}
 	before.addProtected(m, servicesDir)
-	m.run(strings.Replace(readBlock(m.t, "operate/kms.md", "--new-seal-key"), "example.org", domain, 1))
+	m.run(strings.Replace(readBlock(m.t, "reference/kms.md", "--new-seal-key"), "example.org", domain, 1))
 	m.await(awaitKMS, email)
 	after.addProtected(m, servicesDir)
 	for secret, description := range before {
@@ -217,9 +223,9 @@ func replaceKit(m *machine) {
 	key := must.Get(age.GenerateX25519Identity())(m.t)
 	m.run(fmt.Sprintf("echo %s > /run/backup-key; sed -i 's/age1[a-z0-9]*/%s/' %s; systemctl restart sotto", key, key.Recipient(), configFile))
 	m.await(awaitKMS)
-	m.run(withInput(readBlock(m.t, "operate/backup.md", "officers add successor"), "/run/kit"))
-	m.run("mv /run/kit /run/old-kit; " + withInput(readBlock(m.t, "operate/backup.md", "--officer-file /run/officer --key-file"), "/run/backup-key") + " > /run/kit")
-	m.run(readBlock(m.t, "operate/backup.md", "officers remove administrator"))
+	m.run(withInput(readBlock(m.t, "reference/backups.md", "officers add successor"), "/run/kit"))
+	m.run("mv /run/kit /run/old-kit; " + withInput(readBlock(m.t, "reference/backups.md", "--officer-file /run/officer --key-file"), "/run/backup-key") + " > /run/kit")
+	m.run(readBlock(m.t, "reference/backups.md", "officers remove administrator"))
 	m.expectFailure("sotto kms officers add thief --officer-file /run/old-kit", "officer")
 	m.run("sotto kms consent index on --officer-file /run/kit")
 }
@@ -304,7 +310,7 @@ func TestUpgradeRetiresSecretsOnTheDisk(t *testing.T) {
 	if out := m.run(doctor); strings.Contains(out, "kit secrets") {
 		t.Errorf("the warning remains:\n%s", out)
 	}
-	m.run("mkdir -p /mnt/test/nas/old-backups /mnt/nas; mount --bind /mnt/test/nas /mnt/nas\n" + readBlock(t, "operate/upgrading.md", "old-backups"))
+	m.run("mkdir -p /mnt/test/nas/old-backups /mnt/nas; mount --bind /mnt/test/nas /mnt/nas\n" + readBlock(t, "reference/security.md", "old-backups"))
 	m.run("sotto restore --verify --kit /run/kit; sotto restore --verify --kit /run/old-kit --from /mnt/nas/old-backups --at " + beforeReplacement)
 	m.expectFailure("sotto restore --verify --kit /run/old-kit", "does not open the backup")
 	run(t, "sh", "-ec", `sync --file-system "$0"; "$1" "$0"`, m.mountPoint, suite.RequireTool(t, "fstrim")) // a container cannot
