@@ -66,7 +66,7 @@ func (a *roomAccess) startTimer() {
 		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 		defer cancel()
 		r.admission.owner.enforce(ctx)
-		r.admission.sweep(ctx)
+		r.admission.sweeper.sweep(ctx)
 		r.broadcast.removeExcludedViewers()
 		_ = a.load(ctx) // repeated at the next tick
 		a.refreshLinks(ctx)
@@ -202,7 +202,7 @@ func (a *roomAccess) applyReset(ctx context.Context, links int64) {
 	a.links = links
 	sessions := slices.DeleteFunc(slices.Clone(r.seated), func(sess *Session) bool { return sess.direct || a.endsWithLinks(sess) })
 	r.mu.Unlock()
-	r.admission.sweep(ctx)
+	r.admission.sweeper.sweep(ctx)
 	for _, sess := range sessions {
 		p := sess.currentPrincipal()
 		token, err := a.issueRejoinToken(ctx, p.pass, p.credential)

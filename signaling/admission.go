@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
-	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -55,9 +54,10 @@ type roomAdmission struct {
 
 	// Guarded by the room's lock.
 	policy   Door
-	removals removal.List // of policy.Barred
 	loaded   bool
-	unsaved  int // calls of saveLater that the Directory has yet to see
+	removals roomRemovals
+	rejoins  roomRejoins
+	sweeper  roomSweeper
 	guard    roomGuard
 	access   roomAccess
 	owner    ownerRules
@@ -125,7 +125,7 @@ func (a *roomAdmission) loadPolicy(ctx context.Context) error {
 
 // applyPolicy puts a policy in force. The room's lock is held.
 func (a *roomAdmission) applyPolicy(policy Door) {
-	a.policy, a.removals = policy, policy.parseRemovals()
+	a.policy, a.removals.List = policy, policy.parseRemovals()
 	a.owner.restrictPolicy()
 }
 
@@ -153,7 +153,7 @@ func (a *roomAdmission) writePolicy(ctx context.Context, change func(*Door)) err
 			defer r.mu.Unlock()
 			stored = *d
 			policy, merged := a.merge.combine(stored)
-			if !live && !merged && len(stored.parseRemovals().ListMissingSides(a.removals, time.Now())) == 0 {
+			if !live && !merged && len(stored.parseRemovals().ListMissingSides(a.removals.List, time.Now())) == 0 {
 				policy.Door = stored.Door // which a later meeting may have changed
 			}
 			change(&policy)

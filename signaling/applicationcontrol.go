@@ -179,9 +179,9 @@ func (a Application) RemoveParticipant(ctx context.Context, roomID string, q wir
 		}
 		switch {
 		case q.Subject != "":
-			return r.admission.removeSubject(ctx, q.Subject, min(max(q.Now, now.UnixMilli()), now.Add(apptoken.MaxSkew).UnixMilli()))
+			return r.admission.removals.removeSubject(ctx, q.Subject, min(max(q.Now, now.UnixMilli()), now.Add(apptoken.MaxSkew).UnixMilli()))
 		case named != nil:
-			return r.admission.removeParticipant(ctx, named, removal.ByAdmin)
+			return r.admission.removals.removeParticipant(ctx, named, removal.ByAdmin)
 		}
 		return nil
 	})
@@ -193,7 +193,7 @@ func (a Application) RemoveParticipant(ctx context.Context, roomID string, q wir
 // The next join starts a new one.
 func (a Application) EndMeeting(ctx context.Context, roomID string) error {
 	return a.withMeeting(ctx, roomID, true, func(ctx context.Context, r *room) *wire.Error {
-		unstored := r.admission.recordEnd(ctx)
+		unstored := r.admission.removals.recordEnd(ctx)
 		if r.departed.Load() {
 			return refuseMoved()
 		}

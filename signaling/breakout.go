@@ -140,7 +140,7 @@ func (b *roomBreakouts) checkMove(sess *Session, q *wire.BreakoutMove, moderator
 		target = b.room.find(q.Participant)
 	}
 	switch {
-	case target == nil || isAudience(target.broadcast, target.principal) || b.room.admission.decide(b.room.admission.newStayRequest(target)).refusal != nil:
+	case target == nil || isAudience(target.broadcast, target.principal) || b.room.admission.decide(b.room.admission.sweeper.newStayRequest(target)).refusal != nil:
 		return nil, refuse(wire.NotFound, "participant not found", "")
 	case !b.set.Exists(q.Room):
 		return nil, refuse(wire.NotFound, "breakout room not found", "")

@@ -104,7 +104,7 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 		return nil, nil, refusal
 	}
 	if link == "" {
-		room.admission.admitNewcomer(&p)
+		room.admission.rejoins.admitNewcomer(&p)
 	}
 	if refusal := cmp.Or(room.admission.admitApplication(ctx, &p), permitRequest(p.application, &wire.Subscribe{})); refusal != nil {
 		s.exit(room)

@@ -29,7 +29,7 @@ type colleagueRules struct {
 }
 
 func (a *roomAdmission) getColleagueRules() colleagueRules {
-	c := colleagueRules{a.guard.origin.organization, &a.policy, &a.room.lobby.queue, &a.owner.ownership, &a.removals}
+	c := colleagueRules{a.guard.origin.organization, &a.policy, &a.room.lobby.queue, &a.owner.ownership, &a.removals.List}
 	if rooms := a.room.svc.cfg.findRooms(); rooms != nil {
 		c.organization = cmp.Or(c.organization, rooms.organization)
 	}

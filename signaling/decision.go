@@ -66,34 +66,47 @@ type verdict struct {
 	final *wire.Removed
 }
 
+// decision is what decide reads. It changes nothing, and is valid while the room's lock is held.
+type decision struct {
+	room       *room
+	rules      wire.Door
+	removals   removal.List
+	colleagues colleagueRules
+	access     *roomAccess
+	owner      *ownerRules
+	guard      *roomGuard
+	merge      *roomMerge
+}
+
 // decide is the one decision about who may be in the meeting. It first asks what has happened to the
 // person, and then, unless the person is continuing an admission, what the room's rules say. The room's
 // lock is held.
 func (a *roomAdmission) decide(q admissionRequest) verdict {
+	d := decision{a.room, a.policy.Door, a.removals.List, a.getColleagueRules(), &a.access, &a.owner, &a.guard, &a.merge}
 	switch q.way {
 	case wayToken:
-		return verdict{refusal: a.checkToken(q.principal)}
+		return verdict{refusal: d.checkToken(q.principal)}
 	case wayReturn:
-		return a.checkReturn(q)
+		return d.checkReturn(q)
 	case wayStay, wayWait:
-		return a.checkStay(q)
+		return d.checkStay(q)
 	}
-	switch r := a.room; {
+	switch r := d.room; {
 	case r.departed.Load():
 		return verdict{refusal: refuseMoved()}
 	case r.closed:
 		return verdict{refusal: refuseEnding()}
 	}
-	if refusal := a.checkToken(q.principal); refusal != nil {
+	if refusal := d.checkToken(q.principal); refusal != nil {
 		return verdict{refusal: refusal}
 	}
 	switch q.way {
 	case wayView:
-		return verdict{refusal: a.checkViewer(*q.principal, q.link)}
+		return verdict{refusal: d.checkViewer(*q.principal, q.link)}
 	case wayKnock:
-		return verdict{refusal: a.checkEntry(*q.principal)}
+		return verdict{refusal: d.checkEntry(*q.principal)}
 	}
-	return verdict{refusal: a.checkJoin(q)}
+	return verdict{refusal: d.checkJoin(q)}
 }
 
 // ask is decide for a caller that does not hold the room's lock.
@@ -136,8 +149,8 @@ func newRecordedVerdict(cause removal.Cause) verdict {
 var voidAdmission = verdict{refusal: refuse(wire.SessionGone, "the earlier admission is not valid for this meeting", "join again")}
 
 // checkToken refuses a token that the room's application has not issued, or that a removal has ended.
-func (a *roomAdmission) checkToken(p *Principal) *wire.Error {
-	if _, removed := a.removals.Find(p.ID); removed && p.telephone.is {
+func (d decision) checkToken(p *Principal) *wire.Error {
+	if _, removed := d.removals.Find(p.ID); removed && p.telephone.is {
 		return refuse(wire.RoomClosed, "a host has removed the telephone or encoder", "")
 	}
 	s := p.application
@@ -145,56 +158,56 @@ func (a *roomAdmission) checkToken(p *Principal) *wire.Error {
 	case p.isStreamOut(): // started by the operator, or with the application's host token
 		return nil
 	case s == nil:
-		return checkOwner(a.guard.origin.application, "")
+		return checkOwner(d.guard.origin.application, "")
 	}
-	if refusal := checkOwner(a.guard.origin.application, s.Application); refusal != nil {
+	if refusal := checkOwner(d.guard.origin.application, s.Application); refusal != nil {
 		return refusal
 	}
-	switch _, removed := a.removals.Find(s.TokenID); {
+	switch _, removed := d.removals.Find(s.TokenID); {
 	case removed:
 		return refuseApplicationToken(wire.Unauthorized, "its participant was removed")
-	case a.removals.EndsSubject(p.credential.Subject, s.IssuedAtMs):
+	case d.removals.EndsSubject(p.credential.Subject, s.IssuedAtMs):
 		return refuseApplicationToken(wire.Unauthorized, "its subject was removed, and the claim iat is missing or not later than the removal")
-	case !p.rejoined && a.removals.IsApplicationTokenForgotten(s.IssuedAtMs, time.Now()):
+	case !p.rejoined && d.removals.IsApplicationTokenForgotten(s.IssuedAtMs, time.Now()):
 		return refuseApplicationToken(wire.Unauthorized, "the room has had more removals than it remembers, and the claim iat is missing or too early")
 	}
 	return nil
 }
 
 // checkRemoval returns the final verdict for a person who was removed or revoked, or the zero value.
-func (a *roomAdmission) checkRemoval(q admissionRequest) verdict {
+func (d decision) checkRemoval(q admissionRequest) verdict {
 	p, admission := q.principal, q.principal.credential.Admission
-	r, recorded := a.removals.Find(admission.Person, p.pass.Holder, p.pass.ID, q.session)
+	r, recorded := d.removals.Find(admission.Person, p.pass.Holder, p.pass.ID, q.session)
 	cause := q.revoked
 	if cause == "" && q.way != wayWait { // a non-member may knock
-		cause = a.owner.findEnd(p)
+		cause = d.owner.findEnd(p)
 	}
 	switch {
 	case recorded && r.Cause.IsRemoval():
 		return newRecordedVerdict(r.Cause)
 	case cause != "":
 		return newRevokedVerdict(cause)
-	case admission.AtMs != 0 && a.removals.EndsSubject(admission.User, admission.AtMs):
+	case admission.AtMs != 0 && d.removals.EndsSubject(admission.User, admission.AtMs):
 		return newRecordedVerdict(removal.ByAdmin)
-	case q.starter && a.removals.VoidsAdmission(admission.Person, admission.User, admission.AtMs):
+	case q.starter && d.removals.VoidsAdmission(admission.Person, admission.User, admission.AtMs):
 		return newRecordedVerdict(removal.ByHost)
-	case admission.AtMs != 0 && a.removals.EndsMeeting(admission.AtMs), recorded && r.Cause == removal.Ended && q.way == wayReturn:
+	case admission.AtMs != 0 && d.removals.EndsMeeting(admission.AtMs), recorded && r.Cause == removal.Ended && q.way == wayReturn:
 		return newRecordedVerdict(removal.Ended)
 	}
 	return verdict{}
 }
 
 // checkStay does not apply the lock and the lobby, except those of the other side of a partition.
-func (a *roomAdmission) checkStay(q admissionRequest) verdict {
-	if v := a.checkRemoval(q); v.refusal != nil {
+func (d decision) checkStay(q admissionRequest) verdict {
+	if v := d.checkRemoval(q); v.refusal != nil {
 		return v
 	}
 	p := q.principal
-	if cause := a.access.findEnd(p.credential); q.followsLinks && cause != "" {
+	if cause := d.access.findEnd(p.credential); q.followsLinks && cause != "" {
 		return newRevokedVerdict(cause)
 	}
-	for _, s := range a.removals.ListSides() {
-		if q.way != wayWait && s.IsOutsider(p.credential.Admission) && !a.passesSide(s, q) {
+	for _, s := range d.removals.ListSides() {
+		if q.way != wayWait && s.IsOutsider(p.credential.Admission) && !d.passesSide(s, q) {
 			return voidAdmission
 		}
 	}
@@ -202,37 +215,37 @@ func (a *roomAdmission) checkStay(q admissionRequest) verdict {
 }
 
 // checkReturn decides whether an earlier admission still holds.
-func (a *roomAdmission) checkReturn(q admissionRequest) verdict {
-	if v := a.checkRemoval(q); v.refusal != nil {
+func (d decision) checkReturn(q admissionRequest) verdict {
+	if v := d.checkRemoval(q); v.refusal != nil {
 		return v
 	}
 	p := q.principal
 	c, admission := p.credential, p.credential.Admission
-	if a.removals.IsPersonForgotten(admission.Person, q.issuedAtMs) {
+	if d.removals.IsPersonForgotten(admission.Person, q.issuedAtMs) {
 		if q.issuedAtMs == 0 {
 			return voidAdmission
 		}
 		return newRevokedVerdict(grant.Revoked)
 	}
-	if v := a.checkMeeting(q); v.refusal != nil {
+	if v := d.checkMeeting(q); v.refusal != nil {
 		return v
 	}
-	_, replaced := a.removals.Find(p.pass.Holder) // by a change of role, which an absent client has missed
-	if replaced && !q.automatic || c.Links < a.access.links || !a.owner.acceptsRejoin(p) ||
-		a.removals.VoidsAdmission(admission.Person, admission.User, admission.AtMs) || a.removals.EndsSubject(admission.User, admission.AtMs) ||
-		a.merge.awaitsSide(admission) {
+	_, replaced := d.removals.Find(p.pass.Holder) // by a change of role, which an absent client has missed
+	if replaced && !q.automatic || c.Links < d.access.links || !d.owner.acceptsRejoin(p) ||
+		d.removals.VoidsAdmission(admission.Person, admission.User, admission.AtMs) || d.removals.EndsSubject(admission.User, admission.AtMs) ||
+		d.merge.awaitsSide(admission) {
 		return voidAdmission
 	}
-	return a.checkStay(q)
+	return d.checkStay(q)
 }
 
 // checkMeeting refuses an admission to a meeting that is over although nobody has ended it. If that meeting
 // went on at a site that was cut off, its participants come as those who entered the site did.
-func (a *roomAdmission) checkMeeting(q admissionRequest) verdict {
-	c, sides := q.principal.credential, a.removals.ListSides()
+func (d decision) checkMeeting(q admissionRequest) verdict {
+	c, sides := q.principal.credential, d.removals.ListSides()
 	epoch, ended := c.Meeting.Epoch, newRecordedVerdict(removal.Ended)
 	// The others may just have left while this client was still trying to return.
-	if !q.principal.telephone.is && time.Since(time.UnixMilli(a.access.meeting.firstEpoch)) < outageGrace && time.Since(time.UnixMilli(q.issuedAtMs)) < PassLife {
+	if !q.principal.telephone.is && time.Since(time.UnixMilli(d.access.meeting.firstEpoch)) < outageGrace && time.Since(time.UnixMilli(q.issuedAtMs)) < PassLife {
 		ended = voidAdmission
 	}
 	switch {
@@ -240,15 +253,15 @@ func (a *roomAdmission) checkMeeting(q admissionRequest) verdict {
 		return verdict{}
 	case slices.ContainsFunc(sides, func(s removal.Side) bool { return s.Admitted(c.Admission) && epoch < s.FirstEpoch }):
 		return ended
-	case a.access.meeting.includes(c.Meeting):
+	case d.access.meeting.includes(c.Meeting):
 		return verdict{}
 	}
 	for _, site := range sides {
-		wentOn := site.IsSite && site.Running && epoch >= site.FirstEpoch && a.access.meeting.firstEpoch <= site.UntilMs
+		wentOn := site.IsSite && site.Running && epoch >= site.FirstEpoch && d.access.meeting.firstEpoch <= site.UntilMs
 		if !wentOn || site.Covers(c.Admission) && !site.Admitted(c.Admission) {
 			continue
 		}
-		if slices.ContainsFunc(sides, func(s removal.Side) bool { return s.HasSameCut(site) && !s.IsSite && !a.passesSide(s, q) }) {
+		if slices.ContainsFunc(sides, func(s removal.Side) bool { return s.HasSameCut(site) && !s.IsSite && !d.passesSide(s, q) }) {
 			return voidAdmission
 		}
 		return verdict{}
@@ -257,20 +270,20 @@ func (a *roomAdmission) checkMeeting(q admissionRequest) verdict {
 }
 
 // passesSide reports whether one side of a partition would have let a principal in without a host's decision.
-func (a *roomAdmission) passesSide(s removal.Side, q admissionRequest) bool {
+func (d decision) passesSide(s removal.Side, q admissionRequest) bool {
 	p, rules := *q.principal, getSideRules(s)
 	if q.viewer {
-		return a.checkViewerRules(rules, p) == nil
+		return d.checkViewerRules(rules, p) == nil
 	}
 	// Only a host or the operator grants another role, starts a stream, or issues a publisher's token.
 	p.admitted = p.Role != wire.RoleParticipant || q.starter || p.admitted && p.pass.ID == ""
-	return cmp.Or(checkLock(rules, p), a.checkLobby(rules, p)) == nil
+	return cmp.Or(checkLock(rules, p), d.checkLobby(rules, p)) == nil
 }
 
 // checkJoin adds the meeting's encryption and capacity to checkEntry.
-func (a *roomAdmission) checkJoin(q admissionRequest) *wire.Error {
-	r, p := a.room, *q.principal
-	refusal := a.checkEntry(p)
+func (d decision) checkJoin(q admissionRequest) *wire.Error {
+	r, p := d.room, *q.principal
+	refusal := d.checkEntry(p)
 	if refusal != nil && p.telephone.is { // its refusals precede those for other clients
 		return refusal
 	}
@@ -283,7 +296,7 @@ func (a *roomAdmission) checkJoin(q admissionRequest) *wire.Error {
 		}
 	}
 	if refusal == nil || refusal.Code == wire.InLobby { // the guard's reason says more
-		refusal = cmp.Or(a.guard.checkCause(p, q.fallback), refusal)
+		refusal = cmp.Or(d.guard.checkCause(p, q.fallback), refusal)
 	}
 	if refusal == nil && len(r.members) >= r.svc.cfg.Participants {
 		return &wire.Error{Code: wire.RoomFull, Message: "the room is full", Hint: "try again after a participant has left", RetryAfterMs: 10000}
@@ -292,31 +305,31 @@ func (a *roomAdmission) checkJoin(q admissionRequest) *wire.Error {
 }
 
 // checkEntry returns the reason why a principal may not join, or nil.
-func (a *roomAdmission) checkEntry(p Principal) *wire.Error {
-	if p.findStreamKey() != "" && a.room.encryption.group.Policy().Level == wire.EncryptionOff {
+func (d decision) checkEntry(p Principal) *wire.Error {
+	if p.findStreamKey() != "" && d.room.encryption.group.Policy().Level == wire.EncryptionOff {
 		p.admitted = true // also through a connector, which needs no keys from a host here
 	}
-	stay := a.checkStay(admissionRequest{way: wayStay, principal: &p, starter: p.isStreamOut()})
-	_, replaced := a.removals.Find(p.pass.Holder)
+	stay := d.checkStay(admissionRequest{way: wayStay, principal: &p, starter: p.isStreamOut()})
+	_, replaced := d.removals.Find(p.pass.Holder)
 	switch {
-	case p.credential.Links < a.access.links && (!p.telephone.is || p.isIngest()): // a gateway's own token is no link
+	case p.credential.Links < d.access.links && (!p.telephone.is || p.isIngest()): // a gateway's own token is no link
 		return credential.Refuse(grant.LinksReset)
-	case p.admitted && a.owner.findEnd(&p) != "":
+	case p.admitted && d.owner.findEnd(&p) != "":
 		return credential.Refuse(grant.MembershipEnded)
 	case stay.final != nil && p.isStreamOut():
 		return refuse(wire.RoomClosed, "the host that started the stream was removed", "")
-	case p.admitted && stay.refusal != nil, p.rejoined && (replaced || len(a.access.listSessions(p.Person())) > 0):
+	case p.admitted && stay.refusal != nil, p.rejoined && (replaced || len(d.access.listSessions(p.Person())) > 0):
 		return refuseRace()
 	}
-	refusal := checkLock(a.policy.Door, p)
+	refusal := checkLock(d.rules, p)
 	switch {
 	case refusal != nil:
 	case p.isStreaming():
-		refusal = p.checkStreaming(a.room)
+		refusal = p.checkStreaming(d.room)
 	case p.telephone.is:
-		refusal = checkTelephone(a.room, p.telephone)
+		refusal = checkTelephone(d.room, p.telephone)
 	}
-	return cmp.Or(refusal, a.checkLobby(a.policy.Door, p))
+	return cmp.Or(refusal, d.checkLobby(d.rules, p))
 }
 
 // refuseRace answers a join whose admission has changed since it began. The next attempt gets the reason.
@@ -331,8 +344,8 @@ func checkLock(rules wire.Door, p Principal) *wire.Error {
 	return nil
 }
 
-func (a *roomAdmission) checkLobby(rules wire.Door, p Principal) *wire.Error {
-	if rules.Lobby && !p.admitted && !a.getColleagueRules().admitsUnder(rules, p.Account, p.Domain) {
+func (d decision) checkLobby(rules wire.Door, p Principal) *wire.Error {
+	if rules.Lobby && !p.admitted && !d.colleagues.admitsUnder(rules, p.Account, p.Domain) {
 		return refuse(wire.InLobby, "a host must admit you", "send knock and wait")
 	}
 	return nil
@@ -340,25 +353,25 @@ func (a *roomAdmission) checkLobby(rules wire.Door, p Principal) *wire.Error {
 
 // checkViewer returns the reason why a principal may not watch, or nil. The viewer of a link has the
 // link's credential.
-func (a *roomAdmission) checkViewer(p Principal, link string) *wire.Error {
-	b := &a.room.broadcast
+func (d decision) checkViewer(p Principal, link string) *wire.Error {
+	b := &d.room.broadcast
 	switch {
 	case link != "" && b.link.findAudience(link) == nil:
 		return refuseUnknownLink()
 	case link == "" && b.state.Blocked():
 		return refuse(wire.RoomClosed, "a host has ended the broadcast", "")
-	case b.audience != nil && len(b.audience.viewers) >= a.room.svc.cfg.Viewers:
+	case b.audience != nil && len(b.audience.viewers) >= d.room.svc.cfg.Viewers:
 		return &wire.Error{Code: wire.RoomFull, Message: "too many viewers", Hint: "try again later", RetryAfterMs: 10000}
 	case link != "":
 		p.credential = b.audience.session.principal.credential
 	}
-	if cause := cmp.Or(a.access.findEnd(p.credential), a.owner.findEnd(&p)); cause != "" {
+	if cause := cmp.Or(d.access.findEnd(p.credential), d.owner.findEnd(&p)); cause != "" {
 		return credential.Refuse(cause)
 	}
 	if b.excludesViewer(p.credential) {
 		return refuseViewers()
 	}
-	if refusal := a.checkViewerRules(a.policy.Door, p); refusal != nil || link != "" {
+	if refusal := d.checkViewerRules(d.rules, p); refusal != nil || link != "" {
 		return refusal
 	}
 	return b.checkPlaintext()
@@ -366,12 +379,12 @@ func (a *roomAdmission) checkViewer(p Principal, link string) *wire.Error {
 
 // checkViewerRules applies the lock and the lobby to a viewer, who cannot knock. Issuing a link for this
 // meeting admits its viewers, and issuing it while the room is locked exempts them from the lock.
-func (a *roomAdmission) checkViewerRules(rules wire.Door, p Principal) *wire.Error {
-	switch invited := a.access.meeting.includes(p.credential.Meeting); {
+func (d decision) checkViewerRules(rules wire.Door, p Principal) *wire.Error {
+	switch invited := d.access.meeting.includes(p.credential.Meeting); {
 	case p.admitted:
 	case rules.Locked && (!invited || !p.credential.Meeting.Locked):
 		return refuse(wire.RoomLocked, "the room is locked", "ask a host to unlock it, or for a new viewer link")
-	case rules.Lobby && !invited && p.application == nil && !a.guard.allowed.Viewers:
+	case rules.Lobby && !invited && p.application == nil && !d.guard.allowed.Viewers:
 		return refuse(wire.Forbidden, "the room has a waiting room, and the viewer token was not issued for this meeting", "ask a host for a new viewer link")
 	}
 	return nil

@@ -242,7 +242,7 @@ func TestTakeoverFindsARemovalThatItsCheckpointLacks(t *testing.T) {
 		checkpoint := s.center.replicate()
 		room := s.center.svc.room(s.center.room)
 		room.mu.Lock()
-		records := room.admission.listRemovalRecords(room.find(ann.join.Participant), removal.ByHost)
+		records := room.admission.removals.listRemovalRecords(room.find(ann.join.Participant), removal.ByHost)
 		room.mu.Unlock()
 		labmust.Succeed(t, s.center.rooms.updateDoor(t.Context(), room.id, func(d *Door) { d.addRecords(records...) }))
 		s.center.failOver(checkpoint)
@@ -364,7 +364,7 @@ func TestForgottenRemovalAdmitsNobody(t *testing.T) {
 					for i := range removal.MaxRecords {
 						others = append(others, removal.Record{Key: removal.SubjectKey(strconv.Itoa(i)), Cause: removal.ByAdmin, AtMs: time.Now().UnixMilli()})
 					}
-					a.record(others...)
+					a.removals.record(others...)
 				}
 				_, remembered := a.removals.Find(removal.SubjectKey(credential.ParseAdmission(credential.ReadClaims(s.tokens.Signer, ann.pass, token.Pass).Name).User))
 				a.room.mu.Unlock()

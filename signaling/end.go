@@ -13,7 +13,7 @@ func (r *room) prepareEnd(ctx context.Context, host *Session) (wire.Reply, *wire
 	if refusal := host.authorizeModeration(ctx); refusal != nil {
 		return nil, refusal
 	}
-	_ = r.admission.recordEnd(ctx) // a host must be able to end the meeting while the database is down
+	_ = r.admission.removals.recordEnd(ctx) // a host must be able to end the meeting while the database is down
 	return &wire.EndMeetingOK{}, nil
 }
 
@@ -29,7 +29,7 @@ func (r *room) endMeeting(ctx context.Context, host *Session) {
 }
 
 func (r *room) endForAll(ctx context.Context) {
-	r.admission.keepUntilStored()
+	r.admission.removals.keepUntilStored()
 	r.admission.access.endMeeting(ctx)
 	r.encryption.dismissJoiningConnector()
 	r.disconnectAll(ctx, wire.LobbyEnded, ending{

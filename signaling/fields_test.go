@@ -30,7 +30,7 @@ var checkpointFields = map[string]string{
 	"signaling.telephone":           "is sponsor admission |",
 	"signaling.Pass":                "Room Role Holder ID | credential",
 	"signaling.Door":                "Door Barred |",
-	"signaling.roomAdmission":       "policy loaded guard access owner merge | room updating removals unsaved", // removals is derived from policy
+	"signaling.roomAdmission":       "policy loaded guard access owner merge | room updating removals rejoins sweeper", // removals is derived from policy
 	"signaling.roomMerge":           "cutOffRegion cutOffAtMs | room found enforced",
 	"signaling.recordingStarter":    "principal | room removed",
 	"credential.Admission":          "Person User AtMs Region CutOff |",

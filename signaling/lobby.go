@@ -214,7 +214,7 @@ func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state w
 	}
 	if state == wire.LobbyAdmitted {
 		entries = slices.DeleteFunc(entries, func(e lobby.Entry) bool {
-			return r.admission.decide(r.admission.newKnockRequest(e.Knocker)).refusal != nil
+			return r.admission.decide(r.admission.sweeper.newKnockRequest(e.Knocker)).refusal != nil
 		})
 		entries, refusal = r.admission.guard.filterAdmissions(entries, by, len(knocks) > 0)
 	}
@@ -222,7 +222,7 @@ func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state w
 	for _, e := range entries {
 		c := credentials[e.Knock]
 		c.Admission.Person = e.Holder
-		c.Admission = r.admission.renewAdmission(c.Admission, cutOff)
+		c.Admission = r.admission.rejoins.renewAdmission(c.Admission, cutOff)
 		credentials[e.Knock] = c
 	}
 	r.mu.Unlock()
@@ -239,7 +239,7 @@ func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state w
 			}
 		}
 		if state == wire.LobbyAdmitted && len(knocks) > 0 {
-			r.admission.clearRemoval(ctx, e.Account)
+			r.admission.removals.clearAccount(ctx, e.Account)
 		}
 		if lb.dequeue(e.Knock, nil, outcome, by) {
 			r.log.Info("signaling: lobby request resolved", slog.String("room", r.id), slog.String("knock", e.Knock),

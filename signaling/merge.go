@@ -155,7 +155,7 @@ func (m *roomMerge) refresh(ctx context.Context) error {
 		})
 	}
 	if errors.Is(err, ErrDatabaseUnavailable) {
-		r.admission.sweep(ctx) // the policy may have taken up a merge just before
+		r.admission.sweeper.sweep(ctx) // the policy may have taken up a merge just before
 		return nil
 	} else if err != nil {
 		return err
@@ -171,7 +171,7 @@ func (m *roomMerge) apply(ctx context.Context, stored roomcopy.Record) error {
 	ready := a.loaded && r.encryption.group != nil && !r.departed.Load()
 	if ready && len(a.removals.ListMissingSides(theirs, time.Now())) > 0 {
 		m.adopt(policy)
-		a.saveLater()
+		a.removals.saveLater()
 	}
 	found := m.found
 	due := ready && found != m.enforced
@@ -182,7 +182,7 @@ func (m *roomMerge) apply(ctx context.Context, stored roomcopy.Record) error {
 	if !due {
 		return nil
 	}
-	a.sweep(ctx)
+	a.sweeper.sweep(ctx)
 	a.guard.applyOrigin(getRecordOrigin(stored))
 	a.access.applyReset(ctx, stored.Links)
 	if refusal := m.mergeEncryption(ctx, getRecordPolicy(stored)); refusal != nil {

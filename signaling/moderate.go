@@ -83,7 +83,7 @@ func (m moderation) applyAction(ctx context.Context, target *Session) *wire.Erro
 	board, participant := &m.room.reactions.board, string(target.participant)
 	switch m.Action {
 	case wire.ActionRemove:
-		return m.room.admission.removeParticipant(ctx, target, removal.ByHost)
+		return m.room.admission.removals.removeParticipant(ctx, target, removal.ByHost)
 	case wire.ActionMute:
 		return m.muteTracks(ctx, target)
 	case wire.ActionMuteData, wire.ActionUnmuteData:
@@ -141,14 +141,14 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 			return refusal
 		}
 	}
-	pass := Pass{Room: r.id, Role: role, Holder: r.admission.newHolder(), ID: id.New("v_")}
+	pass := Pass{Room: r.id, Role: role, Holder: r.admission.rejoins.newHolder(), ID: id.New("v_")}
 	if old.pass.isInvited() {
 		pass.ID = invitedPrefix + pass.ID
 	}
 	cutOff := r.admission.merge.noteCut()
 	r.mu.Lock()
-	v := r.admission.decide(r.admission.newStayRequest(target))
-	old.credential.Admission = r.admission.renewAdmission(old.credential.Admission, cutOff) // the host decides again
+	v := r.admission.decide(r.admission.sweeper.newStayRequest(target))
+	old.credential.Admission = r.admission.rejoins.renewAdmission(old.credential.Admission, cutOff) // the host decides again
 	r.mu.Unlock()
 	if v.refusal != nil {
 		return refuse(wire.NotFound, "participant not found", "")

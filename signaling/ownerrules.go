@@ -91,8 +91,8 @@ func (o *ownerRules) applyOwnership(current ownership) {
 			member = ownerlink.ForeignPrefix + p.callMember
 		}
 		if before.members.Includes(member) && current.excludes(member) {
-			r.admission.record(listSessionRecords(sess, removal.Cause(grant.MembershipEnded), time.Now().UnixMilli())...)
-			r.admission.saveLater()
+			r.admission.removals.record(listSessionRecords(sess, removal.Cause(grant.MembershipEnded), time.Now().UnixMilli())...)
+			r.admission.removals.saveLater()
 		} else if before.isOutsider(p) != current.isOutsider(p) {
 			sess.report(&wire.Updated{Participant: sess.describe()})
 		}
@@ -180,7 +180,7 @@ func (o *ownerRules) endMeeting(ctx context.Context, why *wire.Error) {
 	r.admission.access.endMeeting(ctx)
 	r.encryption.dismissJoiningConnector()
 	r.disconnectAll(ctx, wire.LobbyClosed, ending{reason: wire.LeftRemoved, final: final, code: wire.CloseRemoved, text: "room closed"})
-	_ = r.admission.recordEnd(ctx) // afterward, so that no sweep gives another reason; repeated in the background
+	_ = r.admission.removals.recordEnd(ctx) // afterward, so that no sweep gives another reason; repeated in the background
 }
 
 // isPerson reports whether a principal has joined with a join token, unlike a stream or a telephone.
@@ -238,7 +238,7 @@ func (o *ownerRules) restore(extensions map[string]string) {
 	if fields := strings.Split(extensions[ownerExtension], " "); len(fields) >= 2 {
 		o.account, o.space = fields[0], fields[1]
 		for _, holder := range fields[2:] { // release 1.1.0 keeps the former members here
-			o.room.admission.record(removal.Record{Key: holder, Cause: removal.Cause(grant.MembershipEnded), AtMs: time.Now().UnixMilli()})
+			o.room.admission.removals.record(removal.Record{Key: holder, Cause: removal.Cause(grant.MembershipEnded), AtMs: time.Now().UnixMilli()})
 		}
 		o.restrictPolicy()
 	}

@@ -17,16 +17,20 @@ import (
 // other mark of that.
 const cutOffPrefix = "c_"
 
+// roomRejoins gives newcomers their admissions, and continues earlier ones from rejoin tokens.
+type roomRejoins struct{ room *room }
+
 // newHolder returns the holder of a new rejoin token. It needs no lock.
-func (a *roomAdmission) newHolder() string {
-	if a.room.svc.cfg.getRoomCopy().IsCutOff() {
+func (j *roomRejoins) newHolder() string {
+	if j.room.svc.cfg.getRoomCopy().IsCutOff() {
 		return id.New(cutOffPrefix)
 	}
 	return id.New("h_")
 }
 
 // renewAdmission returns the admission with the present time and side. The room's lock is held.
-func (a *roomAdmission) renewAdmission(admission credential.Admission, cutOff bool) credential.Admission {
+func (j *roomRejoins) renewAdmission(admission credential.Admission, cutOff bool) credential.Admission {
+	a := &j.room.admission
 	admission.AtMs, admission.Region, admission.CutOff = a.removals.GetNextTime(admission.User, time.Now()), a.merge.getRegion(), cutOff
 	for _, s := range a.removals.ListSides() { // whose times are those of other clocks
 		admission.AtMs = max(admission.AtMs, s.UntilMs+1)
@@ -44,21 +48,21 @@ func (p Principal) findUser() string {
 
 // admitNewcomer gives a principal a holder and an admission of its own. A stream keeps the admission of
 // the host that started it. It takes the room's lock.
-func (a *roomAdmission) admitNewcomer(p *Principal) {
-	cutOff := a.merge.noteCut()
-	p.pass.Holder = cmp.Or(p.pass.Holder, a.newHolder())
-	a.room.mu.Lock()
-	defer a.room.mu.Unlock()
+func (j *roomRejoins) admitNewcomer(p *Principal) {
+	cutOff := j.room.admission.merge.noteCut()
+	p.pass.Holder = cmp.Or(p.pass.Holder, j.newHolder())
+	j.room.mu.Lock()
+	defer j.room.mu.Unlock()
 	if !p.isStreamOut() || p.credential.Admission == (credential.Admission{}) {
-		p.credential.Admission = a.renewAdmission(credential.Admission{Person: p.pass.Holder, User: p.findUser()}, cutOff)
+		p.credential.Admission = j.renewAdmission(credential.Admission{Person: p.pass.Holder, User: p.findUser()}, cutOff)
 	}
 }
 
 // inheritStarter gives an encrypted stream the admission of its sponsor. It takes the room's lock.
-func (a *roomAdmission) inheritStarter(p *Principal) {
-	a.room.mu.Lock()
-	defer a.room.mu.Unlock()
-	if sponsor := a.room.find(p.telephone.sponsor); sponsor != nil && p.isStreamOut() && !p.isCaptionsConnector() {
+func (j *roomRejoins) inheritStarter(p *Principal) {
+	j.room.mu.Lock()
+	defer j.room.mu.Unlock()
+	if sponsor := j.room.find(p.telephone.sponsor); sponsor != nil && p.isStreamOut() && !p.isCaptionsConnector() {
 		p.credential.Admission = sponsor.principal.credential.Admission
 	}
 }
@@ -73,11 +77,11 @@ type earlierAdmission struct {
 
 // readRejoinToken reports false for a token that is not one of the room's. An expired one admits nobody, but
 // still tells who its bearer was.
-func (a *roomAdmission) readRejoinToken(ctx context.Context, text string) (e earlierAdmission, ok bool) {
+func (j *roomRejoins) readRejoinToken(ctx context.Context, text string) (e earlierAdmission, ok bool) {
 	if text == "" {
 		return e, false
 	}
-	passes, room := a.room.svc.cfg.Passes, a.room.id
+	passes, room := j.room.svc.cfg.Passes, j.room.id
 	claims := readClaims(passes, text, token.Pass)
 	pass, err := passes.Pass(ctx, text, room)
 	if e.pass, e.expired = pass, err != nil; e.expired {
@@ -99,15 +103,15 @@ func deriveAdmission(holder string, atMs int64) credential.Admission {
 // applyRejoinToken gives the principal the claims of a new rejoin token. If an earlier token still admits,
 // the principal keeps its admission, holder, role and lineages, and skips the lobby. Otherwise it is a
 // newcomer, unless its client rejoins by itself although it should not.
-func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, text string, automatic bool) *wire.Error {
-	r := a.room
+func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text string, automatic bool) *wire.Error {
+	r := j.room
 	r.mu.Lock()
-	a.owner.limitRole(p)
+	r.admission.owner.limitRole(p)
 	r.mu.Unlock()
 	p.admitted = p.admitted || p.Role != wire.RoleParticipant // only a host grants other roles
 	p.pass = Pass{Room: r.id, Role: p.Role, ID: id.New("v_")}
-	a.admitNewcomer(p)
-	earlier, ok := a.readRejoinToken(ctx, text)
+	j.admitNewcomer(p)
+	earlier, ok := j.readRejoinToken(ctx, text)
 	user, admission := p.findUser(), &earlier.credential.Admission
 	if admission.User = cmp.Or(admission.User, user); !ok || p.application != nil && admission.User != user {
 		return nil // an invalid token must not keep out a client that could join without one
@@ -116,14 +120,14 @@ func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, text
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if p.telephone.is && !p.isIngest() { // a gateway keeps its first rejoin token through a reset
-		earlier.credential.Links = a.access.links
+		earlier.credential.Links = r.admission.access.links
 	}
 	before := *p
 	before.pass, before.credential = earlier.pass, earlier.credential
 	if p.application == nil && p.Role != wire.RoleHost {
 		before.Role = earlier.pass.Role
 	}
-	switch v := a.decide(admissionRequest{
+	switch v := r.admission.decide(admissionRequest{
 		way: wayReturn, principal: &before, revoked: revoked, automatic: automatic, issuedAtMs: earlier.issuedAtMs, starter: p.isStreamOut(),
 	}); {
 	case v.final != nil && automatic:
@@ -132,10 +136,10 @@ func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, text
 		return refuse(wire.RoomClosed, "a host has removed the telephone or ended its meeting", "")
 	case v.refusal != nil || earlier.expired:
 		return nil
-	case automatic && slices.ContainsFunc(a.access.listSessions(earlier.pass.Holder), earlier.isOvertakenBy):
+	case automatic && slices.ContainsFunc(r.admission.access.listSessions(earlier.pass.Holder), earlier.isOvertakenBy):
 		return &wire.Error{Code: wire.Conflict, Message: "a later attempt has already rejoined with this token", Cause: wire.CauseReplaced}
 	}
-	a.continueAdmission(p, earlier)
+	j.continueAdmission(p, earlier)
 	return nil
 }
 
@@ -146,9 +150,9 @@ func (e earlierAdmission) isOvertakenBy(sess *Session) bool {
 }
 
 // continueAdmission makes a principal the bearer of an earlier token. The room's lock is held.
-func (a *roomAdmission) continueAdmission(p *Principal, e earlierAdmission) {
+func (j *roomRejoins) continueAdmission(p *Principal, e earlierAdmission) {
 	old := e.pass
-	if _, replaced := a.removals.Find(old.Holder); replaced {
+	if _, replaced := j.room.admission.removals.Find(old.Holder); replaced {
 		old.Role, old.Holder = wire.RoleParticipant, p.pass.Holder
 	}
 	// A participant who stayed through a reset of the links may have only the earlier join token.
@@ -168,6 +172,6 @@ func (a *roomAdmission) continueAdmission(p *Principal, e earlierAdmission) {
 		p.credential.Admission.Person = e.credential.Admission.Person
 	}
 	if old.isInvited() {
-		p.pass.ID = a.owner.markInvited(p.pass.ID, p.Account)
+		p.pass.ID = j.room.admission.owner.markInvited(p.pass.ID, p.Account)
 	}
 }

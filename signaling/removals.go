@@ -10,6 +10,15 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
+// roomRemovals records who may not simply come back, and stores that with the room's policy. The room's lock
+// guards it.
+type roomRemovals struct {
+	room *room
+
+	removal.List     // of the policy's Barred
+	unsaved      int // calls of saveLater that the Directory has yet to see
+}
+
 func (d Door) parseRemovals() removal.List { return removal.Parse(d.Barred, time.Now()) }
 
 // changeRemovals replaces Barred, which other copies of the Door may share.
@@ -29,47 +38,47 @@ func (d *Door) addRecords(records ...removal.Record) {
 
 // record puts records in force at once, also without the database. The caller stores them with
 // storeRecords or saveLater. The room's lock is held.
-func (a *roomAdmission) record(records ...removal.Record) {
-	policy := a.policy
+func (m *roomRemovals) record(records ...removal.Record) {
+	policy := m.room.admission.policy
 	policy.addRecords(records...)
-	a.applyPolicy(policy)
+	m.room.admission.applyPolicy(policy)
 }
 
 // storeRecords writes the records to the Directory. If that fails, it keeps trying in the background.
-func (a *roomAdmission) storeRecords(ctx context.Context) *wire.Error {
-	refusal := a.updatePolicy(ctx, func(*Door) {})
+func (m *roomRemovals) storeRecords(ctx context.Context) *wire.Error {
+	refusal := m.room.admission.updatePolicy(ctx, func(*Door) {})
 	if refusal != nil {
-		a.room.mu.Lock()
-		defer a.room.mu.Unlock()
-		a.saveLater()
+		m.room.mu.Lock()
+		defer m.room.mu.Unlock()
+		m.saveLater()
 	}
 	return refusal
 }
 
 // saveLater writes the records until the Directory has them, also after the room has emptied, or until the
 // Service stops. The room's lock is held.
-func (a *roomAdmission) saveLater() {
-	r := a.room
-	if a.unsaved++; a.unsaved > 1 {
+func (m *roomRemovals) saveLater() {
+	r := m.room
+	if m.unsaved++; m.unsaved > 1 {
 		return
 	}
 	r.svc.work.Go(func() {
 		for {
 			r.mu.Lock()
-			requests := a.unsaved
+			requests := m.unsaved
 			r.mu.Unlock()
 			ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-			err := a.writePolicy(ctx, func(*Door) {})
+			err := r.admission.writePolicy(ctx, func(*Door) {})
 			cancel()
 			if r.svc.room(r.id) == r { // the Directory may have had further records
 				ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-				a.sweep(ctx)
+				r.admission.sweeper.sweep(ctx)
 				cancel()
 			}
 			if err == nil {
 				r.mu.Lock()
-				a.unsaved -= requests
-				done := a.unsaved == 0
+				m.unsaved -= requests
+				done := m.unsaved == 0
 				r.mu.Unlock()
 				if done {
 					return
@@ -101,10 +110,10 @@ func listSessionRecords(sess *Session, cause removal.Cause, atMs int64) []remova
 
 // listRemovalRecords adds the records that keep a removed participant from returning with another token, or
 // as a colleague. The user's other sessions stay. The room's lock is held.
-func (a *roomAdmission) listRemovalRecords(target *Session, cause removal.Cause) []removal.Record {
+func (m *roomRemovals) listRemovalRecords(target *Session, cause removal.Cause) []removal.Record {
 	p := &target.principal
 	user := p.findUser()
-	at := max(a.removals.GetNextTime(user, time.Now()), p.credential.Admission.AtMs)
+	at := max(m.GetNextTime(user, time.Now()), p.credential.Admission.AtMs)
 	records := listSessionRecords(target, cause, at)
 	add := func(key string, cause removal.Cause) {
 		records = append(records, removal.Record{Key: key, Cause: cause, AtMs: at})
@@ -123,7 +132,7 @@ func (a *roomAdmission) listRemovalRecords(target *Session, cause removal.Cause)
 	default:
 		add(removal.UserKey(user), cause)
 	}
-	for _, sess := range a.room.members {
+	for _, sess := range m.room.members {
 		if other := sess.principal.credential.Admission; sess != target && other.User == user && !isAudience(sess.broadcast, sess.principal) {
 			add(removal.StayedKey(other.Person), removal.Stayed)
 		}
@@ -133,40 +142,40 @@ func (a *roomAdmission) listRemovalRecords(target *Session, cause removal.Cause)
 
 // removeParticipant ends a person's session and admission, so that it can return only as a newcomer. It
 // disconnects the person even if it fails. It takes the room's lock.
-func (a *roomAdmission) removeParticipant(ctx context.Context, target *Session, cause removal.Cause) *wire.Error {
-	a.room.mu.Lock()
-	a.record(a.listRemovalRecords(target, cause)...)
-	a.room.mu.Unlock()
-	defer a.sweep(ctx)
-	return a.storeRecords(ctx)
+func (m *roomRemovals) removeParticipant(ctx context.Context, target *Session, cause removal.Cause) *wire.Error {
+	m.room.mu.Lock()
+	m.record(m.listRemovalRecords(target, cause)...)
+	m.room.mu.Unlock()
+	defer m.room.admission.sweeper.sweep(ctx)
+	return m.storeRecords(ctx)
 }
 
 // removeSubject ends the admissions, sessions, viewers and knocks of a subject, and its tokens that were
 // issued until a time. It disconnects them even if it fails. It takes the room's lock.
-func (a *roomAdmission) removeSubject(ctx context.Context, subject string, untilMs int64) *wire.Error {
-	r, hash := a.room, apptoken.HashSubject(subject)
+func (m *roomRemovals) removeSubject(ctx context.Context, subject string, untilMs int64) *wire.Error {
+	r, hash := m.room, apptoken.HashSubject(subject)
 	var records []removal.Record
 	r.mu.Lock()
-	untilMs = max(untilMs, a.removals.GetNextTime(hash, time.Now()))
+	untilMs = max(untilMs, m.GetNextTime(hash, time.Now()))
 	for _, sess := range r.members {
 		if p := &sess.principal; p.getSubject() == subject {
 			untilMs = max(untilMs, p.application.IssuedAtMs, p.credential.Admission.AtMs)
 			records = append(records, listSessionRecords(sess, removal.ByAdmin, untilMs)...)
 		}
 	}
-	a.record(append(records, removal.Record{Key: removal.SubjectKey(hash), Cause: removal.ByAdmin, AtMs: untilMs})...)
+	m.record(append(records, removal.Record{Key: removal.SubjectKey(hash), Cause: removal.ByAdmin, AtMs: untilMs})...)
 	r.mu.Unlock()
-	defer a.sweep(ctx)
-	return a.storeRecords(ctx)
+	defer r.admission.sweeper.sweep(ctx)
+	return m.storeRecords(ctx)
 }
 
-// clearRemoval forgets the removal of an account that a host admits again. It takes the room's lock.
-func (a *roomAdmission) clearRemoval(ctx context.Context, account string) {
-	a.room.mu.Lock()
-	_, removed := a.removals.Find(removal.AccountKey(account))
-	a.room.mu.Unlock()
+// clearAccount forgets the removal of an account that a host admits again. It takes the room's lock.
+func (m *roomRemovals) clearAccount(ctx context.Context, account string) {
+	m.room.mu.Lock()
+	_, removed := m.Find(removal.AccountKey(account))
+	m.room.mu.Unlock()
 	if removed { // after a failure, the account has to knock once more
-		_ = a.updatePolicy(ctx, func(d *Door) {
+		_ = m.room.admission.updatePolicy(ctx, func(d *Door) {
 			d.changeRemovals(func(list *removal.List) { list.ClearAccount(account) })
 		})
 	}
@@ -174,29 +183,29 @@ func (a *roomAdmission) clearRemoval(ctx context.Context, account string) {
 
 // recordEnd ends every admission so far, also on the other side of a partition. The tokens of an earlier
 // release, or of another implementation of Passes, need records of their own. It takes the room's lock.
-func (a *roomAdmission) recordEnd(ctx context.Context) *wire.Error {
-	r := a.room
+func (m *roomRemovals) recordEnd(ctx context.Context) *wire.Error {
+	r := m.room
 	r.mu.Lock()
-	at := a.removals.GetNextTime("", time.Now())
+	at := m.GetNextTime("", time.Now())
 	var records []removal.Record
 	for _, sess := range r.seated {
 		if at = max(at, sess.principal.credential.Admission.AtMs); !sess.direct && !hasResumeClaims(sess.id) {
 			records = append(records, listSessionRecords(sess, removal.Ended, at)...)
 		}
 	}
-	a.record(append(records, removal.Record{Key: removal.EndKey, Cause: removal.Ended, AtMs: at})...)
+	m.record(append(records, removal.Record{Key: removal.EndKey, Cause: removal.Ended, AtMs: at})...)
 	r.mu.Unlock()
-	return a.storeRecords(ctx)
+	return m.storeRecords(ctx)
 }
 
 // keepUntilStored keeps a meeting that has ended in memory, and so on its standby, for as long as the
 // Directory lacks its records. It takes the room's lock.
-func (a *roomAdmission) keepUntilStored() {
-	r := a.room
+func (m *roomRemovals) keepUntilStored() {
+	r := m.room
 	isStored := func() bool {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		return a.unsaved == 0 || r.departed.Load()
+		return m.unsaved == 0 || r.departed.Load()
 	}
 	if isStored() || !r.retain() {
 		return
@@ -215,16 +224,16 @@ func (a *roomAdmission) keepUntilStored() {
 
 // recordPresence exempts those who are still admitted from the records that the room has dropped. The room's
 // lock is held.
-func (a *roomAdmission) recordPresence() {
+func (m *roomRemovals) recordPresence() {
 	var records []removal.Record
-	for _, sess := range a.room.seated {
+	for _, sess := range m.room.seated {
 		admission := sess.principal.credential.Admission
-		if admission.Person != "" && a.removals.IsPersonForgotten(admission.Person, admission.AtMs) && a.decide(a.newStayRequest(sess)).refusal == nil {
-			records = append(records, removal.Record{Key: removal.StayedKey(admission.Person), Cause: removal.Stayed, AtMs: a.removals.GetNextTime("", time.Now())})
+		if admission.Person != "" && m.IsPersonForgotten(admission.Person, admission.AtMs) && m.room.admission.decide(m.room.admission.sweeper.newStayRequest(sess)).refusal == nil {
+			records = append(records, removal.Record{Key: removal.StayedKey(admission.Person), Cause: removal.Stayed, AtMs: m.GetNextTime("", time.Now())})
 		}
 	}
 	if len(records) > 0 {
-		a.record(records...)
-		a.saveLater()
+		m.record(records...)
+		m.saveLater()
 	}
 }

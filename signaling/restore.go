@@ -205,7 +205,7 @@ func (x *restoration) resume(now time.Time) {
 	r.lobby.awaitDetached()
 	r.admission.access.startTimer()
 	if r.admission.loaded { // the previous owner may have stored a removal after its last checkpoint, or not at all
-		r.admission.saveLater()
+		r.admission.removals.saveLater()
 	}
 	access := &r.admission.access
 	ended := r.closed && access.loaded && access.meeting.phase == meetingOver
@@ -225,7 +225,7 @@ func (x *restoration) resume(now time.Time) {
 	r.mu.Unlock()
 
 	if ended {
-		r.admission.keepUntilStored()
+		r.admission.removals.keepUntilStored()
 	}
 	if x.state.closed {
 		r.close(context.Background())

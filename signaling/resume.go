@@ -80,7 +80,7 @@ func (s *Service) resume(ctx context.Context, l *Link, reqID int64, r *wire.Resu
 	case subtle.ConstantTimeCompare(sum[:], sess.resume[:]) != 1:
 		return sessionGone()
 	}
-	if v := sess.room.admission.checkSession(ctx, sess); v.final != nil {
+	if v := sess.room.admission.sweeper.checkSession(ctx, sess); v.final != nil {
 		l.dismiss(reqID, r, v.final)
 		return nil
 	}

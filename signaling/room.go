@@ -61,6 +61,7 @@ func newRoom(s *Service, id string) *room {
 	r.meeting = &Meeting{room: r, done: make(chan struct{})}
 	r.admission = roomAdmission{room: r, updating: make(chan struct{}, 1), guard: roomGuard{room: r}, owner: ownerRules{room: r}, merge: roomMerge{room: r}}
 	r.admission.access = roomAccess{room: r, knocks: map[string]credential.Credential{}}
+	r.admission.removals.room, r.admission.rejoins.room, r.admission.sweeper.room = r, r, r
 	r.lobby = roomLobby{room: r, links: map[string]*Link{}}
 	r.encryption = roomEncryption{room: r, updating: make(chan struct{}, 1), capable: map[string]*Session{}}
 	r.encryption.fallback = roomFallback{room: r, withheld: map[*Session]bool{}, deferred: map[*Session][]string{}, cleanAt: map[*Session]time.Time{}}

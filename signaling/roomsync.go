@@ -217,7 +217,7 @@ func (s roomSync) EndRevokedSessions(ctx context.Context) {
 		sweeps.Go(func() {
 			r.admission.owner.enforce(ctx)
 			_ = r.admission.merge.refresh(ctx) // each join repeats it
-			r.admission.sweep(ctx)
+			r.admission.sweeper.sweep(ctx)
 		})
 	}
 	sweeps.Wait()

@@ -353,7 +353,7 @@ func (s *Service) Remove(room, participant string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	if refusal := r.admission.removeParticipant(ctx, sess, removal.ByAdmin); refusal != nil {
+	if refusal := r.admission.removals.removeParticipant(ctx, sess, removal.ByAdmin); refusal != nil {
 		return refusal
 	}
 	return r.output.awaitCommit(ctx)

@@ -219,7 +219,7 @@ func (s *Service) authenticate(ctx context.Context, token, pass string, automati
 	if refusal != nil {
 		return p, nil, refusal
 	}
-	if refusal = r.admission.applyRejoinToken(ctx, &p, pass, automatic); refusal == nil {
+	if refusal = r.admission.rejoins.applyRejoinToken(ctx, &p, pass, automatic); refusal == nil {
 		refusal = r.admission.admitApplication(ctx, &p)
 	}
 	if refusal == nil && p.telephone.is {
@@ -229,7 +229,7 @@ func (s *Service) authenticate(ctx context.Context, token, pass string, automati
 		s.exit(r)
 		return p, nil, refusal
 	}
-	r.admission.inheritStarter(&p)
+	r.admission.rejoins.inheritStarter(&p)
 	if err = s.cfg.Policy.Join(ctx, p); err != nil {
 		s.exit(r)
 		return p, nil, s.public(err, "check the permission to join")

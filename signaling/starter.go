@@ -34,7 +34,7 @@ func (s *recordingStarter) noteRequest(sess *Session) *wire.Error {
 	r := s.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	v := r.admission.decide(r.admission.newStayRequest(sess))
+	v := r.admission.decide(r.admission.sweeper.newStayRequest(sess))
 	if v.refusal == nil && !r.recording.Active && r.encryption.connector == nil {
 		s.set(sess.principal)
 	}

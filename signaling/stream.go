@@ -195,7 +195,7 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 	if refusal != nil {
 		return nil, nil, refusal
 	}
-	room.admission.admitNewcomer(&p)
+	room.admission.rejoins.admitNewcomer(&p)
 	if refusal := cmp.Or(room.admission.admitApplication(ctx, &p), permitSources(p.application, sources(r.Offer.Sections, r.Screen)...)); refusal != nil {
 		s.exit(room)
 		return nil, nil, refusal

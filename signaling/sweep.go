@@ -10,6 +10,9 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
+// roomSweeper asks decide again about those who are in the meeting, and ends what it refuses.
+type roomSweeper struct{ room *room }
+
 // presence is a session, viewer, knock or recording, with the means to end it.
 type presence struct {
 	request admissionRequest
@@ -19,24 +22,24 @@ type presence struct {
 }
 
 // newStayRequest asks whether a session may continue. The room's lock is held.
-func (a *roomAdmission) newStayRequest(sess *Session) admissionRequest {
+func (s *roomSweeper) newStayRequest(sess *Session) admissionRequest {
 	return admissionRequest{
-		way: wayStay, principal: new(sess.principal), followsLinks: a.access.endsWithLinks(sess),
+		way: wayStay, principal: new(sess.principal), followsLinks: s.room.admission.access.endsWithLinks(sess),
 		viewer: sess.broadcast != nil, starter: isAudience(sess.broadcast, sess.principal),
 	}
 }
 
 // newKnockRequest asks whether a client may keep waiting, or be admitted. The room's lock is held.
-func (a *roomAdmission) newKnockRequest(k wire.Knocker) admissionRequest {
-	return admissionRequest{way: wayWait, principal: &Principal{credential: a.access.knocks[k.Knock]}, followsLinks: k.Connector == wire.ConnectorStreaming}
+func (s *roomSweeper) newKnockRequest(k wire.Knocker) admissionRequest {
+	return admissionRequest{way: wayWait, principal: &Principal{credential: s.room.admission.access.knocks[k.Knock]}, followsLinks: k.Connector == wire.ConnectorStreaming}
 }
 
 // listPresences returns everything in the meeting that is refused, or that has lineages to check. The
 // room's lock is held.
-func (a *roomAdmission) listPresences(ctx context.Context) (list []presence) {
-	r := a.room
+func (s *roomSweeper) listPresences(ctx context.Context) (list []presence) {
+	r := s.room
 	add := func(q admissionRequest, sess *Session, end func(verdict)) {
-		if v := a.decide(q); v.refusal != nil || q.principal.credential.Lineages[0] != (grant.Lineage{}) {
+		if v := r.admission.decide(q); v.refusal != nil || q.principal.credential.Lineages[0] != (grant.Lineage{}) {
 			list = append(list, presence{q, v, sess, end})
 		}
 	}
@@ -44,7 +47,7 @@ func (a *roomAdmission) listPresences(ctx context.Context) (list []presence) {
 		add(admissionRequest{way: wayStay, principal: starter, starter: true}, nil, func(verdict) { r.starter.stopRecording(ctx, starter) })
 	}
 	for _, sess := range r.members {
-		add(a.newStayRequest(sess), sess, sess.endForVerdict)
+		add(s.newStayRequest(sess), sess, sess.endForVerdict)
 	}
 	if audience := r.broadcast.audience; audience != nil && !audience.isEncrypted() {
 		for _, v := range audience.viewers {
@@ -53,46 +56,46 @@ func (a *roomAdmission) listPresences(ctx context.Context) (list []presence) {
 		}
 	}
 	for _, k := range r.lobby.queue.Knockers() {
-		add(a.newKnockRequest(k), nil, func(verdict) { r.lobby.dequeue(k.Knock, nil, &wire.Lobby{State: wire.LobbyRefused}, decider{}) })
+		add(s.newKnockRequest(k), nil, func(verdict) { r.lobby.dequeue(k.Knock, nil, &wire.Lobby{State: wire.LobbyRefused}, decider{}) })
 	}
 	return list
 }
 
 // sweep ends everything in the meeting that decide no longer admits. It takes the room's lock.
-func (a *roomAdmission) sweep(ctx context.Context) {
-	r := a.room
+func (s *roomSweeper) sweep(ctx context.Context) {
+	r := s.room
 	r.mu.Lock()
-	list := a.listPresences(ctx)
-	a.recordPresence()
+	list := s.listPresences(ctx)
+	r.admission.removals.recordPresence()
 	r.mu.Unlock()
 	var refused []presence
 	for _, p := range list {
 		if p.request.revoked = p.request.principal.credential.FindEnd(ctx, r.svc.cfg.findGrants()); p.request.revoked != "" {
-			p.verdict = a.ask(p.request)
+			p.verdict = r.admission.ask(p.request)
 		}
 		if p.verdict.refusal != nil {
 			refused = append(refused, p)
 		}
 	}
-	a.endPresences(refused...)
+	s.endPresences(refused...)
 }
 
 // checkSession ends a session that decide no longer admits, and returns the verdict. It takes the room's lock.
-func (a *roomAdmission) checkSession(ctx context.Context, sess *Session) verdict {
-	a.room.mu.Lock()
-	q := a.newStayRequest(sess)
-	a.room.mu.Unlock()
-	q.revoked = q.principal.credential.FindEnd(ctx, a.room.svc.cfg.findGrants())
-	v := a.ask(q)
+func (s *roomSweeper) checkSession(ctx context.Context, sess *Session) verdict {
+	s.room.mu.Lock()
+	q := s.newStayRequest(sess)
+	s.room.mu.Unlock()
+	q.revoked = q.principal.credential.FindEnd(ctx, s.room.svc.cfg.findGrants())
+	v := s.room.admission.ask(q)
 	if v.refusal != nil {
-		a.endPresences(presence{q, v, sess, sess.endForVerdict})
+		s.endPresences(presence{q, v, sess, sess.endForVerdict})
 	}
 	return v
 }
 
 // endPresences first records the revocations, for the clients that are not connected. It takes the room's lock.
-func (a *roomAdmission) endPresences(refused ...presence) {
-	r := a.room
+func (s *roomSweeper) endPresences(refused ...presence) {
+	r := s.room
 	if len(refused) == 0 || r.departed.Load() {
 		return
 	}
@@ -110,8 +113,8 @@ func (a *roomAdmission) endPresences(refused ...presence) {
 		}
 	}
 	if len(records) > 0 {
-		a.record(records...)
-		a.saveLater()
+		r.admission.removals.record(records...)
+		r.admission.removals.saveLater()
 	}
 	r.mu.Unlock()
 	for _, p := range refused {

@@ -107,7 +107,7 @@ func (l *roomViewerLink) openAudience(host *Session, id string, cutOff bool) (*a
 	sess := r.broadcast.newRosterEntry()
 	sess.participant = sfu.ParticipantID(id)
 	sess.principal.credential = r.admission.access.bind(host.principal.credential)
-	sess.principal.credential.Admission = r.admission.renewAdmission(host.principal.credential.Admission, cutOff)
+	sess.principal.credential.Admission = r.admission.rejoins.renewAdmission(host.principal.credential.Admission, cutOff)
 	r.broadcast.startAudience(sess)
 	link.Create(id, string(host.participant), time.Now())
 	r.encryption.schedule()
