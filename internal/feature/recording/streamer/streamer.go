@@ -285,6 +285,9 @@ func (s *Streamer) finish(st *stream, cause error) {
 	case errors.Is(cause, errStopped) || st.status.State == streamlink.Stopped:
 		st.status.State = streamlink.Stopped
 		log.Info("live stream stopped")
+	case errors.Is(cause, errEnded): // clients read the reason only in the state Failed
+		st.status.State, st.status.Reason, st.status.Detail = streamlink.Failed, streamlink.ReasonEnded, st.describe(cause)
+		log.Info("live stream ended by a host")
 	default:
 		s.stats.Failures++
 		st.status.State, st.status.Reason, st.status.Detail = streamlink.Failed, classify(cause), st.describe(cause)
@@ -302,7 +305,7 @@ func (s *Streamer) finish(st *stream, cause error) {
 func classify(cause error) string {
 	for known, reason := range map[error]string{
 		compose.ErrNoFFmpeg: streamlink.ReasonNoFFmpeg, compose.ErrDestination: streamlink.ReasonDestination,
-		errEnded: streamlink.ReasonEnded, errRefused: streamlink.ReasonRefused,
+		errRefused: streamlink.ReasonRefused,
 	} {
 		if errors.Is(cause, known) {
 			return reason
