@@ -214,6 +214,9 @@ func (a *roomAccess) applyReset(ctx context.Context, links int64) {
 		if sess.principal.pass == p.pass { // or a change of role has sent a newer one
 			sess.sendEvent(&wire.RoleChanged{Role: p.Role, Pass: token})
 		}
+		if sess.link == nil && !sess.ended {
+			r.admission.rejoins.noteAbsence(sess)
+		}
 		r.mu.Unlock()
 	}
 	r.output.requestCheckpoint()

@@ -75,7 +75,7 @@ func TestAdmissionModel(t *testing.T) {
 		})
 	}
 	t.Log(outcomes)
-	for outcome := range strings.SplitSeq("entered,resumed,lobby,room_locked,removed,meeting_ended,late request,voided by a merge", ",") {
+	for outcome := range strings.SplitSeq("entered,resumed,lobby,room_locked,removed,meeting_ended,late request,voided by a merge,offline during a reset", ",") {
 		if outcomes[outcome] == 0 {
 			t.Errorf("no step had the outcome %q", outcome)
 		}
@@ -95,6 +95,8 @@ func (m *admissionModel) run(steps int) {
 		advanceClock(5 * time.Millisecond)
 		u := m.users[m.rand.IntN(len(m.users))]
 		switch side, choice := u.side, m.rand.IntN(40); {
+		case choice < 1 && m.branch == nil:
+			m.resetRoomLinks()
 		case choice < 22:
 			m.act(u)
 		case choice < 25:
@@ -198,10 +200,10 @@ func (m *admissionModel) recover(u *modelUser) {
 	resume, resumeID, join := u.resumption(u.seq), u.id, u.newJoin(true)
 	got := u.recover(side.region)
 	m.conclude(u, "recovers", got, true)
-	if session, owner := u.join, side.svc; got == resumed || got == entered && !u.isReleased && u.admission.step < m.step {
+	if session := u.join; got == resumed || got == entered && !u.isReleased && u.admission.step < m.step {
 		must[*wire.PingOK](u.client, &wire.Ping{LastSeq: u.seq})
 		u.late = append(u.late, func() {
-			if u.join != session || !u.connected || got == entered && u.side.svc != owner {
+			if u.join != session || !u.connected {
 				return
 			}
 			c := u.side.dial()
@@ -263,6 +265,26 @@ func (m *admissionModel) removeByHost(u *modelUser) {
 	u.admission.removed = true
 }
 
+// resetRoomLinks ends the admissions of all who are not in the meeting. Those who are offline miss their new token.
+func (m *admissionModel) resetRoomLinks() {
+	m.note(m.center, "reset of the links")
+	present := map[*modelAdmission]bool{}
+	for _, participant := range m.center.listKeyHolders() {
+		present[m.sessions[participant]] = true
+	}
+	m.resetLinks(m.center.region)
+	advanceClock(5 * time.Millisecond)
+	for _, u := range append(slices.Clone(m.users), m.center.host) {
+		switch u.late = nil; {
+		case u.connected:
+		case present[u.admission]:
+			m.outcomes["offline during a reset"]++
+		case u.admission != nil:
+			u.admission.void = true
+		}
+	}
+}
+
 func (m *admissionModel) sendLate(u *modelUser) {
 	m.note(u.side, "late requests of %s", u.name)
 	for _, send := range u.late {
@@ -292,7 +314,13 @@ func (m *admissionModel) settle() {
 		if !u.connected {
 			continue
 		}
-		if u.drain(); u.closing != nil && u.closing.Code == wire.CloseRemoved {
+		u.drain()
+		for _, e := range u.events {
+			if changed, ok := e.(*wire.RoleChanged); ok {
+				u.pass = changed.Pass
+			}
+		}
+		if u.closing != nil && u.closing.Code == wire.CloseRemoved {
 			m.conclude(u, "is told", u.describeEnd(), true)
 		} else if u.gone || u.closing != nil {
 			if !u.gone && u.side.admits(u.admission) {

@@ -170,7 +170,9 @@ func (a Application) RemoveParticipant(ctx context.Context, roomID string, q wir
 		return list, a.refuseCall(errNoSelection)
 	}
 	err := a.withMeeting(ctx, roomID, q.Subject != "", func(ctx context.Context, r *room) *wire.Error {
-		named := r.member(q.Participant)
+		r.mu.Lock()
+		named := r.admission.removals.findTarget(q.Participant)
+		r.mu.Unlock()
 		if named != nil {
 			q.Subject = named.currentPrincipal().getSubject()
 		}

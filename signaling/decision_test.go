@@ -150,11 +150,75 @@ func TestAbsentClientMissesAChangeOfRole(t *testing.T) {
 		advanceClock(2 * window)
 		s.want(bob.recover(s.center), wire.ParticipantRemoved)
 		s.want(bob.attemptJoin(s.center, true), wire.ParticipantRemoved)
-		s.want(ann.enter(s.center), wire.RoomLocked)
 		if s.want(ann.recover(s.center), entered); ann.join.Role != wire.RoleParticipant {
 			t.Errorf("the demoted host returns as %s", ann.join.Role)
 		}
 	})
+}
+
+// The client never receives the rejoin token that replaces its own.
+func TestAbsentClientMissesItsNewToken(t *testing.T) {
+	for name, interrupt := range interruptions {
+		for _, isKnownOffline := range []bool{true, false} {
+			if !isKnownOffline && name == "restart" {
+				continue // the node stops before it notices
+			}
+			t.Run(fmt.Sprint(name, " ", isKnownOffline), func(t *testing.T) {
+				withSites(t, false, func(t *testing.T, s *sites) {
+					host, ann, bob, cat := s.newHost("host"), s.newVisitor("ann"), s.newVisitor("bob"), s.newVisitor("cat")
+					bob.isReleased = true
+					s.gather(s.center, host, ann, bob, cat)
+					host.setDoor(true, true)
+					cat.leave()
+					disconnect := func() { ann.disconnect(); bob.disconnect() }
+					if isKnownOffline {
+						disconnect()
+					}
+					must[*wire.ModerateOK](host.client, &wire.Moderate{Action: wire.ActionMakeHost, Participant: ann.join.Participant})
+					s.resetLinks(s.center)
+					disconnect()
+					interrupt(s.center)
+					advanceClock(2 * window)
+					s.want(cat.enter(s.center), wire.RoomLocked)
+					for v, role := range map[*visitor]wire.Role{ann: wire.RoleHost, bob: wire.RoleParticipant} {
+						if s.want(v.recover(s.center), entered); v.join.Role != role {
+							t.Errorf("%s returns as %s", v.name, v.join.Role)
+						}
+					}
+					// A later reset ends the tokens of those who are no longer in the meeting.
+					bob.disconnect()
+					advanceClock(2 * window)
+					s.resetLinks(s.center)
+					s.want(bob.recover(s.center), wire.RoomLocked)
+				})
+			})
+		}
+	}
+}
+
+func TestRemovalOfAParticipantWhoHasJustGone(t *testing.T) {
+	for _, ofApplication := range []bool{false, true} {
+		withSites(t, ofApplication, func(t *testing.T, s *sites) {
+			host, ann, bob := s.newHost("host"), s.newVisitor("ann"), s.newVisitor("bob")
+			s.gather(s.center, host, ann, bob)
+			host.setDoor(false, true)
+			gone := []string{ann.join.Participant, bob.join.Participant}
+			ann.disconnect()
+			advanceClock(2 * window)
+			bob.leave()
+			s.want(bob.enter(s.center), entered) // a reload
+			for _, participant := range gone {
+				if ofApplication {
+					labmust.Get(s.getApplication(s.center).RemoveParticipant(t.Context(), s.center.room, wire.RemoveRequest{Participant: participant}))(t)
+				} else {
+					must[*wire.ModerateOK](host.client, &wire.Moderate{Action: wire.ActionRemove, Participant: participant})
+				}
+			}
+			advanceClock(time.Millisecond)
+			s.want(ann.recover(s.center), wire.ParticipantRemoved)
+			s.want(bob.recover(s.center), wire.ParticipantRemoved)
+		})
+	}
 }
 
 func TestRevocationReachesAnAbsentClient(t *testing.T) {

@@ -189,6 +189,9 @@ func captureRoom(r *room, logBytes int) (*roomState, int) {
 		if sess.resumeID != 0 {
 			st.extensions[resumeExtension+string(sess.participant)] = strconv.FormatInt(sess.resumeID, 10)
 		}
+		if sess.principal.rejoinedWith != "" {
+			st.extensions[rejoinedExtension+string(sess.participant)] = sess.principal.rejoinedWith
+		}
 	}
 	if st.group != nil {
 		if tree := st.group.Tree.Encode(); tree != "" {

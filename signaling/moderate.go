@@ -66,6 +66,9 @@ func (m moderation) resolveTargets() ([]*Session, *wire.Error) {
 		}), nil
 	}
 	target := r.find(m.Participant)
+	if m.Action == wire.ActionRemove {
+		target = r.admission.removals.findTarget(m.Participant)
+	}
 	switch {
 	case target == nil:
 		return nil, refuse(wire.NotFound, "participant not found", "")
@@ -172,6 +175,9 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 		}
 		target.principal.Role, target.principal.pass, target.principal.credential.Admission = role, pass, old.credential.Admission
 		target.sendEvent(&wire.RoleChanged{Role: role, Pass: token})
+		if target.link == nil {
+			r.admission.rejoins.noteAbsence(target)
+		}
 		if role == wire.RoleHost {
 			for _, k := range r.lobby.queue.Knockers() {
 				target.sendEvent(&wire.Knocked{Knocker: k})

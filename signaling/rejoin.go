@@ -10,12 +10,16 @@ import (
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 // cutOffPrefix starts the holders that a meeting admits while its site is cut off. Release 1.1.0 has no
 // other mark of that.
 const cutOffPrefix = "c_"
+
+// rejoinedExtension is followed by a participant ID, and has the ID of the token with which it rejoined.
+const rejoinedExtension = "rejoined/"
 
 // roomRejoins gives newcomers their admissions, and continues earlier ones from rejoin tokens.
 type roomRejoins struct{ room *room }
@@ -122,6 +126,7 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 	if p.telephone.is && !p.isIngest() { // a gateway keeps its first rejoin token through a reset
 		earlier.credential.Links = r.admission.access.links
 	}
+	j.applyMissedToken(&earlier)
 	before := *p
 	before.pass, before.credential = earlier.pass, earlier.credential
 	if p.application == nil && p.Role != wire.RoleHost {
@@ -141,6 +146,38 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 	}
 	j.continueAdmission(p, earlier)
 	return nil
+}
+
+// noteAbsence records the rejoin token that a change of role or a reset of the links has issued to a session,
+// because its client is offline and may never receive it. The room's lock is held.
+func (j *roomRejoins) noteAbsence(sess *Session) {
+	a, p := &j.room.admission, &sess.principal
+	person := p.credential.Admission.Person
+	// A generation is the time of its reset. An application's token outlasts all of them.
+	isReissued := p.pass.Holder != person || min(p.credential.Links, sess.since.UnixMilli()-1) < a.access.links
+	if !isReissued || person == "" || sess.direct || a.access.endsWithLinks(sess) || j.room.departed.Load() {
+		return
+	}
+	missed := removal.MissedToken{Holder: p.pass.Holder, Role: string(p.Role), Links: a.access.links}
+	if known, _ := a.removals.FindMissedToken(person); known != missed {
+		a.removals.record(a.removals.NewMissedRecord(person, missed, time.Now().UnixMilli()))
+		a.removals.saveLater()
+	}
+}
+
+// applyMissedToken replaces the claims of an outdated token with those of the one that its bearer has missed.
+// The room's lock is held.
+func (j *roomRejoins) applyMissedToken(e *earlierAdmission) {
+	a := &j.room.admission
+	r, replaced := a.removals.Find(e.pass.Holder)
+	if replaced && r.Cause != removal.RoleChanged || !replaced && e.credential.Links >= a.access.links {
+		return
+	}
+	missed, ok := a.removals.FindMissedToken(e.credential.Admission.Person)
+	if ok && replaced {
+		e.pass.Holder, e.pass.Role = missed.Holder, wire.Role(missed.Role)
+	}
+	e.credential.Links = max(e.credential.Links, missed.Links)
 }
 
 // isOvertakenBy reports whether a client has used this token for a session, and is known to have received the

@@ -3,6 +3,7 @@ package signaling
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
@@ -17,6 +18,9 @@ type roomRemovals struct {
 
 	removal.List     // of the policy's Barred
 	unsaved      int // calls of saveLater that the Directory has yet to see
+
+	// departed has the identities of the latest sessions that have ended, the oldest first.
+	departed []*Session
 }
 
 func (d Door) parseRemovals() removal.List { return removal.Parse(d.Barred, time.Now()) }
@@ -138,6 +142,27 @@ func (m *roomRemovals) listRemovalRecords(target *Session, cause removal.Cause) 
 		}
 	}
 	return records
+}
+
+// maxDeparted bounds the sessions that can still be removed after they have ended.
+const maxDeparted = 100
+
+// noteDeparture lets a host remove a participant who has just left or reloaded. The room's lock is held.
+func (m *roomRemovals) noteDeparture(sess *Session) {
+	if isAudience(sess.broadcast, sess.principal) {
+		return
+	}
+	identity := &Session{room: m.room, id: sess.id, participant: sess.participant, direct: sess.direct, principal: sess.principal, name: sess.name}
+	m.departed = append(m.departed[max(0, len(m.departed)+1-maxDeparted):], identity)
+}
+
+// findTarget returns the session of a participant to remove, which may have ended; nil if there is none. The
+// room's lock is held.
+func (m *roomRemovals) findTarget(participant string) *Session {
+	if i := slices.IndexFunc(m.departed, func(sess *Session) bool { return string(sess.participant) == participant }); i >= 0 {
+		return m.departed[i]
+	}
+	return m.room.find(participant)
 }
 
 // removeParticipant ends a person's session and admission, so that it can return only as a newcomer. It

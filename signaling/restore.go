@@ -102,6 +102,7 @@ func (x *restoration) restoreSession(s *sessionState) {
 	sess.principal.callMember = x.state.extensions[callMemberExtension+string(s.participant)]
 	sess.principal.resumption.restore(x.state.extensions, string(s.participant))
 	sess.resumeID, _ = strconv.ParseInt(x.state.extensions[resumeExtension+string(s.participant)], 10, 64) // 0 if it is missing
+	sess.principal.rejoinedWith = x.state.extensions[rejoinedExtension+string(s.participant)]
 	m := &sess.media
 	m.video.restore(x.state.extensions, string(s.participant))
 	m.dataAllowed, m.data, m.offer, m.offerSeq, m.answered = s.dataAllowed, s.data, s.offer, s.offerSeq, s.answered

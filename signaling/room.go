@@ -227,6 +227,10 @@ func (r *room) unseat(m *Session, how ending) {
 	r.reactions.board.Remove(string(m.participant))
 	r.calls.cancelAll(m)
 	r.admission.guard.noteDeparture(m)
+	r.admission.removals.noteDeparture(m)
+	if reason == wire.LeftExpired {
+		r.admission.rejoins.noteAbsence(m)
+	}
 	m.departed(reason)
 	r.lobby.updateHosted()
 	if len(r.seated) == 0 && r.lingers != nil {

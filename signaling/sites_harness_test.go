@@ -14,6 +14,7 @@ import (
 	labmust "github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/storetest"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
+	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -125,6 +126,7 @@ type sites struct {
 	center, branch *region
 	tokens         *revocableTokens
 	key            apptoken.Key // zero unless an application owns the room
+	links          int64        // the generation of the room's links
 }
 
 func withSites(t *testing.T, ofApplication bool, test func(*testing.T, *sites)) {
@@ -183,6 +185,11 @@ func (s *sites) removeSubject(at *region, subject string) {
 	labmust.Get(s.getApplication(at).RemoveParticipant(s.t.Context(), at.room, wire.RemoveRequest{Subject: subject}))(s.t)
 }
 
+func (s *sites) resetLinks(at *region) {
+	labmust.Get(ResetLinksAsOperator(s.t.Context(), at.svc, at.room))(s.t)
+	s.links = labmust.Get(ReadLinksGeneration(s.t.Context(), at.svc, at.room))(s.t)
+}
+
 // visitor is a client that keeps its tokens from one connection to the next.
 type visitor struct {
 	sites   *sites
@@ -207,7 +214,7 @@ func (v *visitor) signToken(issuedAt time.Time) string {
 		role = wire.RoleHost
 	}
 	if s.key == (apptoken.Key{}) {
-		text, _, err := s.tokens.IssueSeat(s.t.Context(), Principal{Room: s.center.room, Role: role, Account: v.account})
+		text, _, err := s.tokens.IssueSeat(s.t.Context(), Principal{Room: s.center.room, Role: role, Account: v.account, credential: credential.Credential{Links: s.links}})
 		labmust.Succeed(s.t, err)
 		return text
 	}
