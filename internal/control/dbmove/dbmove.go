@@ -80,7 +80,9 @@ func Migrate(ctx context.Context, dir string, core Destination, services supervi
 		case m.url == "":
 			fmt.Fprintf(out, "%s: stays on SQLite, because %s is not set\n", m.name, m.key)
 		default:
-			if err := m.asOwner(func() error { return checkDestination(ctx, m.destination()) }); err != nil {
+			if err := m.asOwner(func() error { return checkDestination(ctx, m.destination()) }); errors.Is(err, ErrNotEmpty) {
+				return fmt.Errorf("migrate: %s: %w. To keep its data instead of that in %s, move that file away", m.key, err, m.from.Database)
+			} else if err != nil {
 				return fmt.Errorf("migrate: %s: %w", m.key, err)
 			}
 			due = append(due, m)
@@ -100,7 +102,7 @@ func (m migration) destination() store.Config {
 }
 
 // ErrNotEmpty is the error of [CheckEmpty] and [Migrate].
-var ErrNotEmpty = errors.New("the database is not empty, perhaps because a node has already started with it: recreate it, or name another")
+var ErrNotEmpty = errors.New("the database is not empty, perhaps because a node has already started with it: name another, or recreate it and lose its data")
 
 // CheckEmpty returns an error if a PostgreSQL database has tables of Sotto.
 func CheckEmpty(ctx context.Context, cfg store.Config) (err error) {

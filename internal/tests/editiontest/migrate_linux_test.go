@@ -94,7 +94,7 @@ func TestNewDatabaseNeedsTheMigration(t *testing.T) {
 			used, other := formatDatabase(must.Get(n.lab.Database.Create(ctx, "used"))(t)), n.lab.Nodes[1]
 			must.Succeed(t, other.Configure(used), other.Start(ctx), other.Stop(), n.Configure(used))
 			expectFailedStart()
-			expectRefusal(t, program, []string{"ctl", "--config", n.ConfigFile, "cluster", "init"}, "not empty")
+			expectRefusal(t, program, []string{"ctl", "--config", n.ConfigFile, "cluster", "init"}, "move that file away")
 
 			must.Succeed(t, n.Configure(formatDatabase(n.lab.Database.URL())))
 			must.Get(n.Run(ctx, "migrate", "--config", n.ConfigFile))(t)
