@@ -212,10 +212,7 @@ func (a *roomAccess) applyReset(ctx context.Context, links int64) {
 		}
 		r.mu.Lock()
 		if sess.principal.pass == p.pass { // or a change of role has sent a newer one
-			sess.sendEvent(&wire.RoleChanged{Role: p.Role, Pass: token})
-		}
-		if sess.link == nil && !sess.ended {
-			r.admission.rejoins.noteAbsence(sess)
+			r.admission.rejoins.sendToken(sess, token)
 		}
 		r.mu.Unlock()
 	}

@@ -176,7 +176,11 @@ func (a Application) RemoveParticipant(ctx context.Context, roomID string, q wir
 		if named != nil {
 			q.Subject = named.currentPrincipal().getSubject()
 		}
-		for _, sess := range r.selectSessions(q.Participant, q.Subject) {
+		targets := r.selectSessions(q.Participant, q.Subject)
+		if named != nil && len(targets) == 0 { // it has left
+			targets = append(targets, named)
+		}
+		for _, sess := range targets {
 			list.Participants = append(list.Participants, a.noteModeration(wire.ActionRemove, sess))
 		}
 		switch {

@@ -160,9 +160,6 @@ func TestAbsentClientMissesAChangeOfRole(t *testing.T) {
 func TestAbsentClientMissesItsNewToken(t *testing.T) {
 	for name, interrupt := range interruptions {
 		for _, isKnownOffline := range []bool{true, false} {
-			if !isKnownOffline && name == "restart" {
-				continue // the node stops before it notices
-			}
 			t.Run(fmt.Sprint(name, " ", isKnownOffline), func(t *testing.T) {
 				withSites(t, false, func(t *testing.T, s *sites) {
 					host, ann, bob, cat := s.newHost("host"), s.newVisitor("ann"), s.newVisitor("bob"), s.newVisitor("cat")
@@ -196,6 +193,19 @@ func TestAbsentClientMissesItsNewToken(t *testing.T) {
 	}
 }
 
+func TestReloadOnAHalfOpenConnectionMissesItsNewToken(t *testing.T) {
+	withSites(t, false, func(t *testing.T, s *sites) {
+		host, ann, bob := s.newHost("host"), s.newVisitor("ann"), s.newVisitor("bob")
+		s.gather(s.center, host, ann, bob)
+		host.setDoor(false, true)
+		s.resetLinks(s.center)
+		see[*wire.RoleChanged](bob.client)
+		must[*wire.PingOK](bob.client, &wire.Ping{LastSeq: bob.seq})
+		s.want(ann.enter(s.center), entered)
+		s.want(bob.enter(s.center), wire.RoomLocked) // he has the new token, so this is a copy of the old one
+	})
+}
+
 func TestRemovalOfAParticipantWhoHasJustGone(t *testing.T) {
 	for _, ofApplication := range []bool{false, true} {
 		withSites(t, ofApplication, func(t *testing.T, s *sites) {
@@ -209,7 +219,10 @@ func TestRemovalOfAParticipantWhoHasJustGone(t *testing.T) {
 			s.want(bob.enter(s.center), entered) // a reload
 			for _, participant := range gone {
 				if ofApplication {
-					labmust.Get(s.getApplication(s.center).RemoveParticipant(t.Context(), s.center.room, wire.RemoveRequest{Participant: participant}))(t)
+					list := labmust.Get(s.getApplication(s.center).RemoveParticipant(t.Context(), s.center.room, wire.RemoveRequest{Participant: participant}))(t)
+					if len(list.Participants) != 1 {
+						t.Errorf("the reply names %+v", list.Participants)
+					}
 				} else {
 					must[*wire.ModerateOK](host.client, &wire.Moderate{Action: wire.ActionRemove, Participant: participant})
 				}
@@ -533,6 +546,25 @@ func TestRecordingAndStreamEndWithTheirStarter(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A stream has the admission of its host, but must not carry that host's rejoin token through a reset.
+func TestStreamDoesNotKeepItsStartersToken(t *testing.T) {
+	withSites(t, false, func(t *testing.T, s *sites) {
+		host, starter := s.newHost("host"), s.newHost("starter")
+		s.gather(s.center, host, starter)
+		claims := credential.ReadClaims(s.tokens.Signer, starter.pass, token.Pass)
+		job := streamtoken.Job{ID: "a", Credential: credential.FromClaims(claims)}
+		job.Credential.Admission, job.Credential.Meeting = credential.ParseAdmission(claims.Name), credential.Meeting{}
+		stream := s.center.dial()
+		must[*wire.JoinOK](stream, &wire.Join{Version: 1, Token: s.center.streamingToken(job), Name: "Video site"})
+		host.setDoor(false, true)
+		starter.leave()
+		stream.disconnect()
+		s.resetLinks(s.center)
+		starter.isHost = false
+		s.want(starter.enter(s.center), wire.RoomLocked)
+	})
 }
 
 func TestViewerLinkEndsWithItsCreator(t *testing.T) {

@@ -16,7 +16,7 @@ var checkpointFields = map[string]string{
 	"signaling.room": "id members seated owners closed speakers recording metadata admission lobby chat reactions breakouts broadcast encryption starter" +
 		" | svc log users meeting output gate departed mu lingers calls",
 	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID captions seated ended remote events replies resumeID" +
-		" | svc room limiter roomEventLimiter turn gone link expiry absence confirmed", // expiry: see TestResumeWindowAfterTakeover
+		" | svc room limiter roomEventLimiter turn gone link expiry absence confirmed tokenSeq", // expiry: see TestResumeWindowAfterTakeover
 	"signaling.sessionCaptions":     "languages reads | sess",
 	"signaling.mediaSession":        "dataAllowed tracks data offer offerSeq answered stream video | session room changing endpoint",
 	"signaling.Stream":              "id state | room ice endpoint close done", // ice is used only for the first response

@@ -174,10 +174,7 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 			target.captions.languages = nil
 		}
 		target.principal.Role, target.principal.pass, target.principal.credential.Admission = role, pass, old.credential.Admission
-		target.sendEvent(&wire.RoleChanged{Role: role, Pass: token})
-		if target.link == nil {
-			r.admission.rejoins.noteAbsence(target)
-		}
+		r.admission.rejoins.sendToken(target, token)
 		if role == wire.RoleHost {
 			for _, k := range r.lobby.queue.Knockers() {
 				target.sendEvent(&wire.Knocked{Knocker: k})

@@ -148,6 +148,21 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 	return nil
 }
 
+// sendToken sends a session its role and a new rejoin token. The room's lock is held.
+func (j *roomRejoins) sendToken(sess *Session, token string) {
+	sess.sendEvent(&wire.RoleChanged{Role: sess.principal.Role, Pass: token})
+	sess.tokenSeq = sess.events.last
+	_, hasMissed := j.room.admission.removals.FindMissedToken(sess.principal.credential.Admission.Person)
+	if !sess.ended && (sess.link == nil || hasMissed) { // an earlier record must not outlive its role
+		j.noteAbsence(sess)
+	}
+}
+
+// isTokenUnacknowledged reports whether the client may lack the last token of sendToken. The room's lock is held.
+func (sess *Session) isTokenUnacknowledged() bool {
+	return sess.tokenSeq > sess.events.last-int64(len(sess.events.kept))
+}
+
 // noteAbsence records the rejoin token that a change of role or a reset of the links has issued to a session,
 // because its client is offline and may never receive it. The room's lock is held.
 func (j *roomRejoins) noteAbsence(sess *Session) {
@@ -155,7 +170,7 @@ func (j *roomRejoins) noteAbsence(sess *Session) {
 	person := p.credential.Admission.Person
 	// A generation is the time of its reset. An application's token outlasts all of them.
 	isReissued := p.pass.Holder != person || min(p.credential.Links, sess.since.UnixMilli()-1) < a.access.links
-	if !isReissued || person == "" || sess.direct || a.access.endsWithLinks(sess) || j.room.departed.Load() {
+	if !isReissued || person == "" || sess.direct || isAudience(sess.broadcast, *p) || p.isIngest() || j.room.departed.Load() {
 		return
 	}
 	missed := removal.MissedToken{Holder: p.pass.Holder, Role: string(p.Role), Links: a.access.links}
@@ -173,7 +188,14 @@ func (j *roomRejoins) applyMissedToken(e *earlierAdmission) {
 	if replaced && r.Cause != removal.RoleChanged || !replaced && e.credential.Links >= a.access.links {
 		return
 	}
-	missed, ok := a.removals.FindMissedToken(e.credential.Admission.Person)
+	person := e.credential.Admission.Person
+	for _, sess := range j.room.seated { // the client may have noticed the loss of its connection first
+		isDemoted := replaced && sess.principal.Role == wire.RoleParticipant // which ends its tokens at once
+		if sess.principal.credential.Admission.Person == person && (sess.link == nil || sess.isTokenUnacknowledged() && !isDemoted) {
+			j.noteAbsence(sess)
+		}
+	}
+	missed, ok := a.removals.FindMissedToken(person)
 	if ok && replaced {
 		e.pass.Holder, e.pass.Role = missed.Holder, wire.Role(missed.Role)
 	}

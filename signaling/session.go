@@ -46,6 +46,7 @@ type Session struct {
 
 	resumeID  int64 // of the latest resume that succeeded
 	confirmed bool  // the client has shown that it received join.ok
+	tokenSeq  int64 // of the last event with a rejoin token
 
 	seated  bool
 	ended   bool
@@ -396,6 +397,9 @@ func (sess *Session) detach(l *Link) {
 	defer r.mu.Unlock()
 	if sess.link != l || sess.ended {
 		return
+	}
+	if sess.isTokenUnacknowledged() {
+		r.admission.rejoins.noteAbsence(sess)
 	}
 	sess.link = nil
 	sess.expiry = &resumeWait{deadline: time.Now().Add(sess.svc.cfg.ResumeWindow)}
