@@ -89,7 +89,7 @@ func (r *Rooms) SetEnvironment(env RoomEnvironment) {
 
 // ErrDatabaseUnavailable is the refusal of a request that needs the database while that is down.
 var ErrDatabaseUnavailable error = &wire.Error{
-	Code: wire.Unavailable, Message: "the server's database is unavailable", Hint: "try again later; running meetings continue", RetryAfterMs: 5000,
+	Code: wire.Unavailable, Message: "the server's database is unavailable", Hint: "try again later; running meetings continue", RetryAfterMs: 2000,
 }
 
 // roomStore turns an outage of the database into a refusal that clients may see.

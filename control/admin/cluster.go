@@ -60,7 +60,7 @@ type ClusterStatus struct {
 	Member             bool      `json:"member" doc:"Whether the node is a member of a cluster."`
 	ID                 string    `json:"id,omitempty" doc:"Cluster ID, derived from the cluster CA."`
 	Node               string    `json:"node" doc:"Name of the node that answers."`
-	Redundant          bool      `json:"redundant" doc:"Whether meetings would survive the loss of any one node."`
+	Redundant          bool      `json:"redundant" doc:"Whether meetings would continue, and new ones start, after the loss of the machine of any one node."`
 	Redundancy         string    `json:"redundancy" doc:"Explanation of redundant."`
 	KeyRevision        int       `json:"keyRevision,omitempty" doc:"Revision of the gossip keyring."`
 	CertificateExpires time.Time `json:"certificateExpires,omitzero" doc:"Expiry of the node certificate, which is renewed automatically."`

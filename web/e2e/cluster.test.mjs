@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
 import { officerFlags, runKms } from './approval.mjs'
 import { chatDuring, checkMedia, cr, ff, findOwner, joinBrowser, joinGoClient, killOwner, scratch, selectedPair, small, startCluster, timeout } from './clusterlab.mjs'
-import { link, root, sameSecurityCode, until } from './lab.mjs'
+import { link, pictures, root, sameSecurityCode, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 import { awaitSegment, fillStreamDialog, listConnectors, listenRtmp, toggleStream } from './streaming.mjs'
 import { unless } from './suites.mjs'
@@ -51,6 +51,27 @@ test('with two nodes and the database on a third machine, Chromium keeps its mee
   const takeover = readFileSync(cluster.nodes[await findOwner(cluster, room)].log, 'utf8').match(/meeting taken over.*\(database\).*/)
   assert.ok(takeover, 'the database has granted the takeover')
   t.diagnostic(takeover[0])
+  cluster.passed = true
+})
+
+test('while the database fails over, the pages of guests say so and join by themselves', { skip: unless('cluster'), timeout }, async (t) => {
+  const cluster = await startCluster(t, '', { pair: true })
+  const room = await cluster.call('open')
+  await cluster.call('power-off-primary')
+  const people = []
+  for (const [name, language, tone, text] of [['Ann', 'en', 523, 'database is failing over'], ['Ben', 'ja', 784, 'データベースが切り替え中']]) {
+    const person = await cr.person(name, link(cluster, room, name).replace('lang=en', `lang=${language}`), { tone, hue: tone % 360, ...small })
+    await person.page.getByText(text).waitFor()
+    if (process.env.SOTTO_PICTURES) await person.page.screenshot({ path: join(pictures, `database-failover-${language}.png`) })
+    people.push(person)
+  }
+  // The load balancer may fail over too.
+  await people[0].page.route('**/token', (route) => route.abort(), { times: 1 })
+  await people[0].page.waitForEvent('requestfailed')
+  await cluster.call('promote')
+  for (const person of people) await until(`${person.name} is connected`, async () => (await person.state()).media === 'connected')
+  assert.equal(await people[0].page.getByText('database is failing over').count(), 0)
+  await checkMedia(people)
   cluster.passed = true
 })
 

@@ -98,5 +98,5 @@ test('a server that has restarted without its database says so', { timeout }, as
   const error = { code: 'unavailable', message: "the server's database is unavailable" }
   await ann.page.route('**/token', (route) => route.fulfill({ status: 503, headers: { 'retry-after': '5' }, json: { error } }))
   server.child.kill('SIGTERM')
-  await ann.meets('body', 'The server cannot reach its database')
+  await ann.meets('body', 'database is failing over or restarting')
 })

@@ -97,7 +97,9 @@ func (a *Appliance) openOperations(api API) (*operations.Operations, error) {
 	if c := a.Cluster; c != nil {
 		a.Health.AddCheck(health.Interval, c.Redundancy.ListFaults)
 		c.Redundancy.AddCheck(nodes.CheckMeetings)
-		c.Redundancy.AddCheck(redundancy.NewDatabaseCheck(a.Database, a.Settings, c.Links.Self(), c.Members.List, a.Routing.DescribeCut))
+		c.Redundancy.AddCheck(redundancy.NewDatabaseCheck(redundancy.DatabaseConfig{
+			Database: a.Database, Settings: a.Settings, Self: c.Links.Self(), ListNodes: c.Members.List, HasPrimary: c.HasPrimary, DescribeCut: a.Routing.DescribeCut,
+		}))
 		c.Redundancy.AddCheck(redundancy.NewSettingsCheck(a.Settings))
 		c.Redundancy.AddCheck(redundancy.NewBackupCheck(a.Settings.Backup.To, c.Links.Self()))
 	}

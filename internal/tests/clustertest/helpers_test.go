@@ -52,6 +52,15 @@ func needNamespaces(t testing.TB) {
 	}
 }
 
+// describeHealthy returns what the status says of a healthy cluster. On loopback, all its nodes are on the
+// database's machine.
+func describeHealthy() string {
+	if netns.Inside() {
+		return "N+1 holds"
+	}
+	return "running meetings would survive the loss of a node"
+}
+
 // startLab starts nodes, each in a namespace if the test may create them.
 func startLab(t testing.TB, cfg lab.Config) *lab.Lab {
 	t.Helper()

@@ -138,7 +138,7 @@ func TestMembership(t *testing.T) {
 	}
 	wantText(t, n3.Log(), "as node n3 at")
 	must.Eventually(t, func() error {
-		if out := ctl(t, n3, "cluster", "status") + runDoctor(t, n3); !strings.Contains(out, "N+1 holds") || strings.Count(out, "gossip over UDP work") != 2 {
+		if out := ctl(t, n3, "cluster", "status") + runDoctor(t, n3); !strings.Contains(out, describeHealthy()) || strings.Count(out, "gossip over UDP work") != 2 {
 			return fmt.Errorf("status and doctor:\n%s", out)
 		}
 		return nil
@@ -271,7 +271,7 @@ func TestWitnessOnlyNode(t *testing.T) {
 	cluster := startCluster(t, lab.Config{Node: map[int]lab.NodeConfig{2: {TOML: "store.database = \"\"\ncluster.witness_only = true"}}})
 	witness := cluster.Nodes[2]
 	for _, n := range cluster.Nodes {
-		wantText(t, awaitStatus(t, n, "N+1 holds"), "alive (witness)")
+		wantText(t, awaitStatus(t, n, describeHealthy()), "alive (witness)")
 	}
 	wantText(t, runDoctor(t, witness), "node n1", "node n2")
 	wantCtlError(t, witness, "create the token on another node", "cluster", "token")

@@ -210,7 +210,7 @@ func TestRequiredZonesAreEnforcedAndReported(t *testing.T) {
 	m := startMeeting(t, cluster, 2, through(owner), withoutVideo)
 	m.waitUntilProtected()
 	readStatus := func() string { return ctl(t, owner, "cluster", "status") }
-	awaitSubstring(t, "N+1 holds", readStatus)
+	awaitSubstring(t, describeHealthy(), readStatus)
 	for i, role := range []string{"witness", "standby"} {
 		must.Succeed(t, cluster.Nodes[3-i].Stop())
 		awaitSubstring(t, "cluster.require_zones leaves no "+role+" for the meetings of n1, n2", readStatus)

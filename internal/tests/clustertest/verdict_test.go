@@ -60,7 +60,8 @@ func TestStatusCountsOnlyThePinnedRegion(t *testing.T) {
 	for i, region := range []string{"eu", "eu", "us"} {
 		nodes[i] = lab.NodeConfig{TOML: fmt.Sprintf("cluster.region = %q\nmedia.max_sessions = %d", region, []int{100, 3, 100}[i])}
 	}
-	cluster := startLoopbackCluster(t, lab.Config{Nodes: 3, Services: true, Node: nodes, TOML: `cluster.placement = "entry"`})
+	needNamespaces(t)
+	cluster := startCluster(t, lab.Config{Services: true, Node: nodes, TOML: `cluster.placement = "entry"`})
 	n1, abroad := cluster.Nodes[0], cluster.Nodes[2]
 	must.Succeed(t, lab.WaitForServices(must.Context(t), n1))
 	pinOrganization(t, cluster, "eu")

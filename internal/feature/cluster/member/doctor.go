@@ -81,7 +81,7 @@ func examineRunningMember(get func(path string, out any) error) (lines []doctor.
 	}
 	redundancy := doctor.Line{Status: doctor.OK, Check: "N+1", Found: status.Redundancy}
 	if !status.Redundant {
-		redundancy.Status, redundancy.Do = doctor.Warn, "repair any links named above, bring back the nodes that are down or draining, or add one; the third may be a witness (cluster.witness_only)"
+		redundancy.Status, redundancy.Do = doctor.Warn, "repair any links and single points of failure named here, bring back the nodes that are down or draining, or add one; the third may be a witness (cluster.witness_only)"
 	}
 	return append(append(lines, redundancy), describeFindings(status)...)
 }

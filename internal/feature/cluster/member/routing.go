@@ -184,7 +184,8 @@ func (r *Routing) toRefusal(err error) error {
 			message += ": it is short of " + sfu.Resource(resource).Describe()
 		}
 		return unavailable(message, placement.RetryAfter)
-	case errors.Is(err, store.ErrUnavailable):
+	case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrUnknown),
+		errors.Is(err, directory.ErrUnreachable) && !r.cfg.Database.Available() && !r.IsCutOff(): // only it can give the room another owner
 		return signaling.ErrDatabaseUnavailable
 	case errors.Is(err, directory.ErrNotOwner):
 		return unavailable("the meeting has moved to another node", 100*time.Millisecond)

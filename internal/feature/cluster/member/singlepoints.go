@@ -10,6 +10,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 )
 
@@ -17,18 +18,25 @@ import (
 // it so until the standby has validated a candidate pair.
 const protectionDelay = 3 * time.Second
 
-// AssessRedundancy adds the findings of all nodes to a status. N+1 holds only if it does in the view of
-// each. A single node has no findings.
+// AssessRedundancy adds the findings of all nodes to a status. N+1 holds only if, in the view of each,
+// running meetings would continue and new ones start. A single node has no findings.
 func (a *Admin) AssessRedundancy(ctx context.Context, status *admin.ClusterStatus) {
 	if a.Member == nil {
 		return
 	}
 	all := a.Member.Redundancy.Assess(ctx)
 	status.SinglePoints, status.Unobserved = all.SinglePoints, all.Unobserved
-	if status.Redundant && all.Obstacle != "" {
+	switch {
+	case !status.Redundant:
+	case all.Obstacle != "":
 		status.Redundant, status.Redundancy = false, all.Obstacle
+	case all.StartObstacle != "":
+		status.Redundant, status.Redundancy = false, "running meetings would survive the loss of a node; "+all.StartObstacle
 	}
 }
+
+// HasPrimary reports whether a node has found the database's primary at an address of its own machine.
+func (m *Member) HasPrimary(id node.ID) bool { return m.witness.SharesMachine(id) }
 
 // CheckMeetings is the redundancy.Check of the nodes' capacity and of this node's meetings.
 func (a *Admin) CheckMeetings(_ context.Context, r *redundancy.Report) {

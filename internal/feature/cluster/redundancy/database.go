@@ -11,41 +11,63 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-// selectServerState reads max_connections and the time.
+// selectServerState reads a replicationState, max_connections and the time.
 // It counts the connected standbys, and those that synchronous_standby_names selects. It
 // does not use sync_state, which only a role with pg_read_all_stats can read. The statement is in no
 // migrated domain, because SQLite cannot prepare it.
 var selectServerState = new(store.Domain).Query(`SELECT count(*), count(*) FILTER (WHERE application_name <> '' AND
 	regexp_split_to_array(lower(current_setting('synchronous_standby_names')), '[ ,()"]+') && ARRAY['*', lower(application_name)]),
+	current_setting('synchronous_standby_names'), EXISTS (SELECT FROM pg_stat_activity WHERE application_name LIKE 'Patroni%'),
 	current_setting('max_connections')::bigint, (extract(epoch FROM clock_timestamp()) * 1000)::bigint
 	FROM pg_stat_replication`)
 
-// NewDatabaseCheck returns the check of the appliance's PostgreSQL server, and of this node's clock.
-func NewDatabaseCheck(db *store.Monitor, cfg config.Config, self node.ID, listNodes func() []node.Info, describeCut func() (found, remedy string)) Check {
+// DatabaseConfig configures [NewDatabaseCheck].
+type DatabaseConfig struct {
+	Database  *store.Monitor
+	Settings  config.Config
+	Self      node.ID
+	ListNodes func() []node.Info
+	// HasPrimary reports whether a node has found the primary at an address of its own machine.
+	HasPrimary func(node.ID) bool
+	// DescribeCut returns the state of a site that is cut off and the remedy, or empty strings.
+	DescribeCut func() (found, remedy string)
+}
+
+// NewDatabaseCheck returns the check of the appliance's PostgreSQL servers, and of this node's clock.
+func NewDatabaseCheck(cfg DatabaseConfig) Check {
+	db, self, survey := cfg.Database, cfg.Self, &hostSurvey{database: cfg.Settings.Store.Database}
 	return func(ctx context.Context, r *Report) {
-		var connected, synchronous, limit, millis int64
+		var state replicationState
+		var limit, millis int64
 		sent, err := time.Now(), db.Writes.Ready()
 		if err == nil {
 			err = db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
-				return tx.One(selectServerState, nil, &connected, &synchronous, &limit, &millis)
+				return tx.One(selectServerState, nil, &state.connected, &state.synchronous, &state.names, &state.hasPatroni, &limit, &millis)
 			})
 		}
 		if err == nil {
 			r.checkClock(self, sent, time.UnixMilli(millis), time.Now())
-			if found, remedy := CheckConnections(int(limit), countServingNodes(listNodes()), CountDatabases(cfg)); found != "" && !store.IsPooled(db) {
+			if found, remedy := CheckConnections(int(limit), countServingNodes(cfg.ListNodes()), CountDatabases(cfg.Settings)); found != "" && !store.IsPooled(db) {
 				r.AddSinglePoint(Database, found, remedy)
 			}
+			layout := databaseLayout{state, self, survey.listHosts(ctx, state, r.Interactive), cfg.HasPrimary}
+			for _, n := range cfg.ListNodes() {
+				layout.checkMachineLoss(r, n)
+			}
 		}
-		switch cut, remedy := describeCut(); {
+		reportOutage := func(found, remedy string) {
+			r.databaseDown = true
+			r.addStartObstacle(found)
+			r.AddSinglePoint(Database, found, remedy)
+		}
+		switch cut, remedy := cfg.DescribeCut(); {
 		case cut != "":
-			r.databaseDown = true
-			r.AddSinglePoint(Database, fmt.Sprintf("the database does not answer node %s; %s", self, cut), remedy)
+			reportOutage(fmt.Sprintf("the database does not answer node %s; %s", self, cut), remedy)
 		case err != nil:
-			r.databaseDown = true
-			r.AddSinglePoint(Database, fmt.Sprintf("the database does not answer node %s, or commits no writes", self), "restore the primary and its synchronous standby, or promote the standby")
-		case connected == 0:
+			reportOutage(fmt.Sprintf("the database does not answer node %s, or commits no writes", self), "restore the primary and its synchronous standby, or promote the standby")
+		case state.connected == 0:
 			r.AddSinglePoint(Database, "the database has no standby", "add a synchronous standby, unless your provider replicates the storage (docs/operate/storage.md#database-failover)")
-		case synchronous == 0:
+		case state.synchronous == 0:
 			r.AddSinglePoint(Database, "the database has no synchronous standby, so a failover loses acknowledged writes", "set synchronous_standby_names, or synchronous_mode in Patroni")
 		default:
 			r.AddUnobserved(Database, "automatic failover of the database",

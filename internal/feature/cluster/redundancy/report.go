@@ -70,6 +70,8 @@ type Report struct {
 
 	// Obstacle is a reason why meetings would not survive the loss of a node, or empty.
 	Obstacle string
+	// StartObstacle is a reason why no new meeting would start after the loss of a node's machine, or empty.
+	StartObstacle string
 
 	Services                 []Service
 	SinglePoints, Unobserved []admin.RedundancyFinding
@@ -91,7 +93,10 @@ func (r *Report) AddUnobserved(kind Kind, found, remedy string) {
 	r.Unobserved = append(r.Unobserved, admin.RedundancyFinding{Kind: string(kind), Found: found, Remedy: remedy})
 }
 
+func (r *Report) addStartObstacle(found string) { r.StartObstacle = cmp.Or(r.StartObstacle, found) }
+
 func (r *Report) addReport(other Report) {
+	r.addStartObstacle(other.StartObstacle)
 	r.Obstacle = cmp.Or(r.Obstacle, other.Obstacle)
 	r.databaseDown = r.databaseDown || other.databaseDown
 	r.faults = append(r.faults, other.faults...)
@@ -114,11 +119,14 @@ func mergeReports(nodes []node.Info, reports []Report) (all Report) {
 		}
 	}
 	for _, s := range all.Services {
-		switch names := machines[s.key()]; len(names) {
-		case 0:
-			all.AddSinglePoint(s.Kind, s.Name+" works on no machine", s.Remedy)
-		case 1:
-			all.AddSinglePoint(s.Kind, s.Name+" works only on "+names[0], s.Remedy)
+		found := s.Name + " works on no machine"
+		if names := machines[s.key()]; len(names) > 1 {
+			continue
+		} else if len(names) == 1 {
+			found = s.Name + " works only on " + names[0]
+		}
+		if all.AddSinglePoint(s.Kind, found, s.Remedy); s.Kind == Identity { // users sign in to start a meeting
+			all.addStartObstacle(found)
 		}
 	}
 	if all.databaseDown { // the other checks need the database, so their remedies would mislead
@@ -126,7 +134,7 @@ func mergeReports(nodes []node.Info, reports []Report) (all Report) {
 			return !slices.Contains([]Kind{Database, Nodes, Meetings, Zone, Backups}, Kind(f.Kind))
 		})
 	}
-	return Report{Obstacle: all.Obstacle, SinglePoints: sortFindings(all.SinglePoints), Unobserved: sortFindings(all.Unobserved)}
+	return Report{Obstacle: all.Obstacle, StartObstacle: all.StartObstacle, SinglePoints: sortFindings(all.SinglePoints), Unobserved: sortFindings(all.Unobserved)}
 }
 
 func (s Service) key() string { return string(s.Kind) + " " + s.Name }
@@ -138,9 +146,8 @@ func nameMachine(nodes []node.Info, reporter node.ID, address string) string {
 	if err != nil || addr.IsLoopback() {
 		return "node " + string(reporter)
 	}
-	matches := func(a netip.AddrPort) bool { return a.Addr().Unmap() == addr }
 	for _, n := range nodes {
-		if matches(n.Link) || slices.ContainsFunc(n.Media, matches) {
+		if hasAddress(n, addr) {
 			return "node " + string(n.ID)
 		}
 	}

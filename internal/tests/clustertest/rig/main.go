@@ -128,6 +128,10 @@ func (r rig) execute(req request) (any, error) {
 	case "stop-database":
 		r.lab.Database.Stop()
 		return nil, nil
+	case "power-off-primary": // with RIG_PAIR
+		return nil, r.lab.Database.Primary.PowerOff()
+	case "promote":
+		return nil, r.lab.Database.Promote()
 	case "start-database":
 		return nil, r.lab.Database.Start()
 	case "heal":

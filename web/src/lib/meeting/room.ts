@@ -137,19 +137,29 @@ export class Room {
   /**
    * Joins, if necessary after a wait in the lobby. Rejects with a Failure if the server, a host or
    * the network refuses, and with `interrupted` if the participant leaves meanwhile. A timeout and a
-   * refusal during a takeover are retried. With `awaitCapacity`, so is a refusal by an overloaded server.
+   * refusal during a takeover are retried. With `awaitCapacity`, so is a refusal by an overloaded server
+   * or by one without its database.
    */
   async enter(awaitCapacity = false): Promise<void> {
     const stay = this.stay;
     const { room } = this.store.get();
+    let outage: Failure | undefined; // the machine that took the database with it may be a node or the load balancer too
     for (let pass = this.entry.pass(room) || (stay === this.automaticStay ? this.lastPass : ''), briefRetries = 0, timeouts = 0; ; ) {
       const startedAt = Date.now();
       try {
-        return await this.openSession(pass, timeouts > 0 ? slowLinkTimeoutMs : undefined);
+        await this.openSession(pass, timeouts > 0 ? slowLinkTimeoutMs : undefined);
+        if (outage) this.endCountDown(stay);
+        return;
       } catch (e) {
         if (stay !== this.stay) throw new Failure('interrupted');
         const failure = failureOf(e);
-        if (failure.code === 'lobby') pass = await this.knock();
+        if (awaitCapacity && isOverload(failure) && isDatabaseOutage(failure)) outage = failure;
+        else if (outage && failure.code !== 'network') {
+          outage = undefined;
+          this.endCountDown(stay);
+        }
+        if (outage) await this.countDown(outage, true);
+        else if (failure.code === 'lobby') pass = await this.knock();
         else if (isBrief(failure) && briefRetries++ < maxBriefRetries) await sleep(Math.max(failure.retryAfterMs, reconnectDelay(briefRetries, Math.random)));
         else if (awaitCapacity && isOverload(failure)) await this.countDown(failure);
         else if (failure.code === 'network' && Date.now() - startedAt > minTimeoutMs && timeouts++ < maxTimeoutRetries) trace('join timed out');
@@ -159,14 +169,19 @@ export class Room {
     }
   }
 
-  // Waits as long as an overloaded server has asked, and shows the remaining time.
-  private async countDown(failure: Failure): Promise<void> {
+  // Waits as long as an overloaded server has asked, and shows the remaining time. With `keepsNotice`, the
+  // notice stays during the next attempt, so that it neither flickers nor is announced again.
+  private async countDown(failure: Failure, keepsNotice = false): Promise<void> {
     const stay = this.stay;
     const until = Date.now() + failure.retryAfterMs * (1 + 0.2 * Math.random());
     for (let left = until - Date.now(); left > 0 && stay === this.stay; left = until - Date.now()) {
       this.store.dispatch({ type: 'retryIn', seconds: Math.ceil(left / 1000), awaitsDatabase: isDatabaseOutage(failure) });
       await sleep(left % 1000 || 1000);
     }
+    if (!keepsNotice) this.endCountDown(stay);
+  }
+
+  private endCountDown(stay: number): void {
     if (stay === this.stay) this.store.dispatch({ type: 'retryIn', seconds: 0 });
   }
 

@@ -109,7 +109,7 @@ function WaitingStatus({ state }: { state: State }): VNode {
   return (
     <div class="waits" role="status" hidden={!isWaiting(state) || awaitsOwnDecision}>
       <i class="spinner" />
-      <span>{retryInSeconds ? t(state.awaitsDatabase ? 'link.outage' : 'link.busy', { seconds: retryInSeconds }) : describeWait(state)}</span>
+      <span>{retryInSeconds ? (state.awaitsDatabase ? t('link.outage') : t('link.busy', { seconds: retryInSeconds })) : describeWait(state)}</span>
     </div>
   );
 }

@@ -11,7 +11,7 @@ import { describeWait } from '../waitingroom/status';
 import { describeUnencryptedWait } from '../waitingroom/unencryptedwait';
 
 function describeConnection(s: State): Text | null {
-  if (s.retryInSeconds) return t(s.awaitsDatabase ? 'link.outage' : 'link.busy', { seconds: s.retryInSeconds });
+  if (s.retryInSeconds) return s.awaitsDatabase ? t('link.outage') : t('link.busy', { seconds: s.retryInSeconds });
   switch (s.link) {
     case 'joining': return t('link.joining');
     case 'resuming': return t('link.resuming');

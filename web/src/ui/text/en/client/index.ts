@@ -181,7 +181,7 @@ export default {
   'link.resuming': 'Connection lost. Reconnecting…',
   'link.busy': 'The server is busy. Trying again in {seconds} s.',
   'link.rejoining': 'Rejoining the meeting…',
-  'link.outage': 'The server cannot reach its database. Trying again in {seconds} s.',
+  'link.outage': 'The server’s database is failing over or restarting. You will join automatically when it is back.',
   'link.closing': 'The server is restarting. Reconnecting shortly…',
   'link.media': 'Audio and video were interrupted. Reconnecting…',
   'link.connecting': 'Connecting audio and video…',
