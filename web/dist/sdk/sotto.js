@@ -10312,31 +10312,36 @@ var dy = {
 		return { ...this.counts };
 	}
 	async enter(e = !1) {
-		let t = this.stay, { room: n } = this.store.get();
-		for (let r = this.entry.pass(n) || (t === this.automaticStay ? this.lastPass : ""), i = 0, a = 0;;) {
+		let t = this.stay, { room: n } = this.store.get(), r;
+		for (let i = this.entry.pass(n) || (t === this.automaticStay ? this.lastPass : ""), a = 0, o = 0;;) {
 			let n = Date.now();
 			try {
-				return await this.openSession(r, a > 0 ? xv : void 0);
-			} catch (o) {
+				await this.openSession(i, o > 0 ? xv : void 0), r && this.endCountDown(t);
+				return;
+			} catch (s) {
 				if (t !== this.stay) throw new l("interrupted");
-				let s = u(o);
-				if (s.code === "lobby") r = await this.knock();
-				else if (Cy(s) && i++ < _y) await Sy(Math.max(s.retryAfterMs, Iv(i, Math.random)));
-				else if (e && wy(s)) await this.countDown(s);
-				else if (s.code === "network" && Date.now() - n > yy && a++ < vy) D("join timed out");
-				else throw o;
+				let c = u(s);
+				if (e && wy(c) && Ty(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
+				else if (c.code === "lobby") i = await this.knock();
+				else if (Cy(c) && a++ < _y) await Sy(Math.max(c.retryAfterMs, Iv(a, Math.random)));
+				else if (e && wy(c)) await this.countDown(c);
+				else if (c.code === "network" && Date.now() - n > yy && o++ < vy) D("join timed out");
+				else throw s;
 			}
 			if (t !== this.stay) throw new l("interrupted");
 		}
 	}
-	async countDown(e) {
-		let t = this.stay, n = Date.now() + e.retryAfterMs * (1 + .2 * Math.random());
-		for (let r = n - Date.now(); r > 0 && t === this.stay; r = n - Date.now()) this.store.dispatch({
+	async countDown(e, t = !1) {
+		let n = this.stay, r = Date.now() + e.retryAfterMs * (1 + .2 * Math.random());
+		for (let t = r - Date.now(); t > 0 && n === this.stay; t = r - Date.now()) this.store.dispatch({
 			type: "retryIn",
-			seconds: Math.ceil(r / 1e3),
+			seconds: Math.ceil(t / 1e3),
 			awaitsDatabase: Ty(e)
-		}), await Sy(r % 1e3 || 1e3);
-		t === this.stay && this.store.dispatch({
+		}), await Sy(t % 1e3 || 1e3);
+		t || this.endCountDown(n);
+	}
+	endCountDown(e) {
+		e === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});

@@ -70,10 +70,12 @@ export declare class Room {
     /**
      * Joins, if necessary after a wait in the lobby. Rejects with a Failure if the server, a host or
      * the network refuses, and with `interrupted` if the participant leaves meanwhile. A timeout and a
-     * refusal during a takeover are retried. With `awaitCapacity`, so is a refusal by an overloaded server.
+     * refusal during a takeover are retried. With `awaitCapacity`, so is a refusal by an overloaded server
+     * or by one without its database.
      */
     enter(awaitCapacity?: boolean): Promise<void>;
     private countDown;
+    private endCountDown;
     private knock;
     /** For a host that waits because it cannot encrypt: joins, which makes the meeting fall back. */
     joinUnencrypted(): void;

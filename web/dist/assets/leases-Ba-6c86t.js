@@ -1,2 +1,0 @@
-
-export{n as sendStoredChanges}from"./leases-CZD96PXR.js";

@@ -1,0 +1,2 @@
+
+export{n as sendStoredChanges}from"./leases-DoM3nUll.js";

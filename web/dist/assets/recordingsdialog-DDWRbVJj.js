@@ -1,2 +1,0 @@
-
-import"./playerdialog-DjpcsOc8.js";import{Mn as e,_r as t,er as n}from"./index-DXrDBvHd.js";import{n as r,t as i}from"./recordinglist-DT3jPSXn.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?n(e,{name:`recordings`,title:t(`recordings.title`),onClose:()=>a.dialog(``),children:n(i,{model:s})}):null}export{a as RecordingsDialog};

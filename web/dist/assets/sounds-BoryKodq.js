@@ -1,0 +1,2 @@
+
+export{n as playSound}from"./sounds-Cnz8wfgM.js";

@@ -1,0 +1,2 @@
+
+export{r as StartScreen}from"./startscreen-bObcrkaR.js";
