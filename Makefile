@@ -84,10 +84,10 @@ build:
 $(BIN):
 	$(GO) build -o $@ ./cmd/sotto
 
-## dist: build packages, tarballs, an OCI image, SBOMs, an apt repository and an update feed in dist/
+## dist: build packages, tarballs, an OCI image, SBOMs, an apt repository and an update feed in dist/; PROGRAM=name builds one program
 dist:
 	$(GO) run -C deploy/dist . -arch '$(ARCHS)' -version '$(VERSION)' -key '$(abspath $(SIGNING_KEY))' \
-	  -apt-key '$(abspath $(APT_KEY))' -feed-days $(FEED_DAYS)
+	  -apt-key '$(abspath $(APT_KEY))' -feed-days $(FEED_DAYS) -programs '$(PROGRAM)'
 
 ## test: run the short Go tests, and a meeting and a relay through the binary (needs only Go)
 test:

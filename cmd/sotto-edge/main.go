@@ -7,9 +7,13 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
+	"github.com/sotto-edge/sotto/cmd/internal/kubecommand"
 	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/edition"
+	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 	"github.com/sotto-edge/sotto/internal/version"
 )
 
@@ -24,12 +28,20 @@ func main() {
 
 // commands is the root of the command line.
 type commands struct {
+	Setup   setupCommand           `cmd:"" help:"Configure and start the packaged server, with a certificate for its DNS name."`
 	Serve   appliance.ServeCommand `cmd:"" help:"Run the server. No flags are needed on a laptop."`
 	Doctor  doctorCommand          `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
 	Ctl     ctlCommand             `cmd:"" help:"Manage a running server: meetings, TURN, the cluster and logs."`
 	Config  cli.ConfigCommand      `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
+	Backup  backupCommand          `cmd:"" help:"Write an encrypted backup of the server, which may be running."`
+	Restore restoreCommand         `cmd:"" help:"Restore or verify a backup."`
+	Kube    kubeCommand            `cmd:"" help:"Steps of the Helm chart's pods."`
 	Migrate migrateCommand         `cmd:"" help:"Move the database of a stopped server from SQLite to the PostgreSQL database in its configuration."`
 	Version cli.VersionCommand     `cmd:"" help:"Print the version and the revision. The same as --version."`
+}
+
+type kubeCommand struct {
+	kubecommand.Core `embed:""`
 }
 
 type doctorCommand struct{ cli.DoctorFlags }
@@ -43,6 +55,18 @@ func (c doctorCommand) Run(env cli.Environment, plugins appliance.Plugins) error
 	lines := appliance.Examine(plugins, cfg, dir, version.String())
 	if err := appliance.ProbeData(context.Background(), env.Edition, cfg, dir); err != nil {
 		lines = append(lines, doctor.Line{Status: doctor.Fail, Check: "stored data", Found: oneline.Format(err), Do: "correct that; the server does not start with this data"})
+	}
+	lines = append(lines, hostsetup.ExamineForwarding(context.Background(), systemd.Edge, c.Config)...)
+	if _, running := dirlock.ReadInstance(dir); !running && systemd.Edge.Manages(c.Config) {
+		line := doctor.Line{Status: doctor.Warn, Check: "appliance", Found: "not running", Do: "run `systemctl start sotto-edge`"}
+		if err := systemd.Edge.ReadFailure(context.Background()); err != nil {
+			line.Status, line.Found, line.Do = doctor.Fail, oneline.Format(err), "correct that error; see `journalctl -u sotto-edge`"
+		}
+		lines = append(lines, line)
+	} else if !running && c.Config == "" && c.Data == "" && systemd.Edge.Manages(systemd.ConfigFile) {
+		lines = append(lines, doctor.Line{
+			Status: doctor.Warn, Check: "appliance", Found: "not set up, so these checks are of the default configuration", Do: "run `sotto-edge setup meet.example.org`",
+		})
 	}
 	return c.Report(env, lines)
 }

@@ -19,9 +19,11 @@ import (
 func main() {
 	// Secure mode has set this variable.
 	env := slices.DeleteFunc(os.Environ(), func(variable string) bool { return variable == "GOTRACEBACK=none" })
-	server := "/usr/bin/sotto"
-	if _, err := os.Stat(server); err != nil { // each image has one of the two
-		server = "/usr/bin/sotto-turn"
+	var server string
+	for _, server = range []string{"/usr/bin/sotto", "/usr/bin/sotto-edge", "/usr/bin/sotto-turn"} { // each image has one
+		if _, err := os.Stat(server); err == nil {
+			break
+		}
 	}
 	err := capability.Exec(capability.KernelForwarding, append([]string{server}, os.Args[1:]...), env)
 	if errors.Is(err, syscall.EPERM) {

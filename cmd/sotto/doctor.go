@@ -8,6 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/features"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/feature/setup"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
@@ -23,7 +24,7 @@ func (c doctorCommand) Run(env environment) error {
 	}
 	lines := features.Examine(cfg, dir, version)
 	lines = append(lines, setup.Examine(context.Background(), describeSetupNode(cfg, c.Config, dir))...)
-	lines = append(lines, setup.ExamineForwarding(context.Background(), c.Config)...)
+	lines = append(lines, hostsetup.ExamineForwarding(context.Background(), systemd.Appliance, c.Config)...)
 	if _, running := dirlock.ReadInstance(dir); !running && systemd.Manages(c.Config) {
 		lines = append(lines, examineStoppedUnit())
 	} else if packaged, _ := os.ReadFile(systemd.ConfigFile); !running && c.Config == "" && systemd.IsPlaceholder(packaged) {
@@ -35,7 +36,7 @@ func (c doctorCommand) Run(env environment) error {
 }
 
 func examineStoppedUnit() doctor.Line {
-	if err := systemd.ReadFailure(context.Background()); err != nil {
+	if err := systemd.Appliance.ReadFailure(context.Background()); err != nil {
 		return doctor.Line{Status: doctor.Fail, Check: "appliance", Found: oneline.Format(err), Do: "correct that error; see `journalctl -u sotto`"}
 	}
 	return doctor.Line{

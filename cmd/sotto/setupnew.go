@@ -7,9 +7,11 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/identity/password"
 	"github.com/sotto-edge/sotto/internal/control/exposure"
+	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/feature/setup"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 type setupNew struct{ setup.Answers }
@@ -52,5 +54,5 @@ type setupKernelForwarding struct {
 
 // Run grants or revokes the capabilities.
 func (c setupKernelForwarding) Run(env environment, parent *setupCommand) error {
-	return setup.SetKernelForwarding(context.Background(), c.State == "on", parent.Config, env.Out)
+	return hostsetup.SetKernelForwarding(context.Background(), systemd.Appliance, c.State == "on", parent.Config, env.Out)
 }

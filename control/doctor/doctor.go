@@ -286,7 +286,7 @@ func buffers(asked config.Media, m Media) Line {
 	if len(do) > 0 {
 		return Line{
 			Status: Warn, Found: found + fmt.Sprintf("; requested %s and %s", size(asked.ReceiveBuffer), size(asked.SendBuffer)),
-			Do: strings.Join(do, " && ") + ": small buffers drop packets in bursts",
+			Do: strings.Join(do, " && ") + ": small buffers drop packets in bursts; a running server needs a restart afterwards",
 		}
 	}
 	return Line{Status: OK, Found: found}

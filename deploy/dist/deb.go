@@ -55,14 +55,6 @@ func (r *release) writeApplianceDeb(t target, generated map[string][]byte) error
 	return r.writeDeb(t, p, "systemd")
 }
 
-func (r *release) writeRelayDeb(t target) error {
-	return r.writeDeb(t, debPackage{
-		description: "TURN relay that forwards in the kernel\n" +
-			"A relay for Synapse, Nextcloud Talk, Jitsi and other WebRTC applications. It\ncan import the configuration of coturn.",
-		scripts: "turn",
-	}, "turn")
-}
-
 // writeDeb adds the binary, the manual, and the units and users in a directory of deploy.
 func (r *release) writeDeb(t target, p debPackage, unitDir string) error {
 	entries, err := r.readManual(t)

@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -29,6 +30,7 @@ type release struct {
 	number          string // replaces the source's version number
 	binary          string // is packaged instead of a new build
 	withRelay       bool   // sotto-turn is built although binary is set
+	programs        []string
 	key, aptKey     string
 	feedDays        int
 
@@ -50,7 +52,9 @@ func main() {
 	archs := flag.String("arch", "amd64 arm64", "architectures, separated by spaces or commas")
 	clients := flag.String("client-os", "linux darwin windows", "systems for which sotto-client is built, separated by spaces")
 	flag.StringVar(&r.key, "key", "", "SSH key that signs the checksums, the feed and the manifest (default: a development key, .tools/release-key)")
+	programs := flag.String("programs", "", "programs to build, separated by spaces or commas (default: "+strings.Join(allPrograms, " ")+")")
 	flag.Parse()
+	r.programs = strings.Fields(strings.ReplaceAll(*programs, ",", " "))
 	if err := r.build(strings.Fields(strings.ReplaceAll(*archs, ",", " ")), strings.Fields(*clients)); err != nil {
 		fmt.Fprintln(os.Stderr, "dist:", err)
 		os.Exit(1)
@@ -66,12 +70,11 @@ func (r *release) build(archs, clientSystems []string) (err error) {
 	if r.feedDays < 1 {
 		return errors.New("the feed must be valid for at least one day")
 	}
-	programs := smallPrograms
+	if err := r.selectPrograms(); err != nil {
+		return err
+	}
 	if r.binary != "" {
-		archs, programs, clientSystems = []string{runtime.GOARCH}, nil, nil
-		if r.withRelay {
-			programs = []string{relayProgram}
-		}
+		archs = []string{runtime.GOARCH}
 	}
 	if len(archs) == 0 {
 		return errors.New("no architecture was given")
@@ -98,30 +101,25 @@ func (r *release) build(archs, clientSystems []string) (err error) {
 	if err := r.clearOutput(); err != nil {
 		return err
 	}
-	if err := r.writeArtifact("sdk.tgz", generated["sdk"]); err != nil {
-		return err
-	}
 	images := map[string][]target{}
 	for _, arch := range archs {
-		t, err := r.buildTarget(arch, generated)
-		if err != nil {
-			return fmt.Errorf("%s: %w", arch, err)
-		}
-		if r.binary == "" {
-			images[t.program] = append(images[t.program], t)
-		}
-		for _, program := range programs {
-			t, err := r.writeProgram(program, arch)
-			if err == nil && program == relayProgram {
-				images[program], err = append(images[program], t), r.writeRelayDeb(t)
+		for _, program := range r.programs {
+			var t target
+			switch program {
+			case fullProgram:
+				t, err = r.buildTarget(arch, generated)
+			case clientProgram:
+				for _, system := range clientSystems {
+					err = errors.Join(err, r.writeClient(system, arch))
+				}
+			default:
+				t, err = r.writeProgram(program, arch)
 			}
 			if err != nil {
 				return fmt.Errorf("%s for %s: %w", program, arch, err)
 			}
-		}
-		for _, system := range clientSystems {
-			if err := r.writeClient(system, arch); err != nil {
-				return fmt.Errorf("sotto-client for %s/%s: %w", system, arch, err)
+			if program != clientProgram && (program != fullProgram || r.binary == "") {
+				images[program] = append(images[program], t)
 			}
 		}
 	}
@@ -130,7 +128,26 @@ func (r *release) build(archs, clientSystems []string) (err error) {
 			return fmt.Errorf("image of %s: %w", program, err)
 		}
 	}
-	return errors.Join(r.writePublicKey(), r.writeChecksums(), r.writeManifest(), r.writeFeed(archs), r.writeRepository(archs))
+	if slices.Contains(r.programs, fullProgram) {
+		err = errors.Join(r.writeArtifact("sdk.tgz", generated["sdk"]), r.writeFeed(archs))
+	}
+	return errors.Join(err, r.writePublicKey(), r.writeChecksums(), r.writeManifest(), r.writeRepository(archs))
+}
+
+// selectPrograms validates the programs, and puts them into the order of allPrograms.
+func (r *release) selectPrograms() error {
+	for _, program := range r.programs {
+		if !slices.Contains(allPrograms, program) {
+			return fmt.Errorf("program %q: want one of %s", program, strings.Join(allPrograms, ", "))
+		}
+	}
+	if r.binary != "" {
+		if r.programs = append(r.programs, fullProgram); r.withRelay {
+			r.programs = append(r.programs, relayProgram)
+		}
+	}
+	r.programs = slices.DeleteFunc(slices.Clone(allPrograms), func(p string) bool { return len(r.programs) > 0 && !slices.Contains(r.programs, p) })
+	return nil
 }
 
 // target is the binary of one architecture.
@@ -213,9 +230,9 @@ func (r *release) compile(command, system, arch string) (string, error) {
 }
 
 // generateDocuments asks a native binary for the version, the man page, the npm package and the
-// completion scripts. The keys are "man", "sdk" and the names of the shells.
+// completion scripts. The keys are "man", "sdk" and the names of the shells. Only sotto has those.
 func (r *release) generateDocuments() (map[string][]byte, error) {
-	binary, err := r.compile("sotto", runtime.GOOS, runtime.GOARCH)
+	binary, err := r.compile(r.programs[0], runtime.GOOS, runtime.GOARCH)
 	if err != nil {
 		return nil, err
 	}
@@ -224,6 +241,9 @@ func (r *release) generateDocuments() (map[string][]byte, error) {
 		return nil, err
 	}
 	r.version = strings.Fields(line)[1]
+	if r.programs[0] != fullProgram {
+		return nil, nil
+	}
 	generated := map[string][]byte{}
 	for _, args := range [][]string{{"man"}, {"completion", "bash"}, {"completion", "zsh"}, {"completion", "fish"}} {
 		text, err := r.run(nil, binary, args...)
@@ -255,7 +275,7 @@ func (r *release) clearOutput() error {
 func (r *release) listArtifacts() (names []string, err error) {
 	entries, err := os.ReadDir(r.out)
 	for _, entry := range entries {
-		if entry.Type().IsRegular() && (strings.HasPrefix(entry.Name(), "sotto_") || strings.HasPrefix(entry.Name(), relayProgram+"_")) {
+		if program, _, ok := strings.Cut(entry.Name(), "_"); ok && entry.Type().IsRegular() && slices.Contains(allPrograms, program) {
 			names = append(names, entry.Name())
 		}
 	}

@@ -1,17 +1,30 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"strings"
 )
 
-// smallPrograms are the servers that have only a part of the features.
-var smallPrograms = []string{"sotto-edge", relayProgram}
+// The programs of a release.
+const (
+	fullProgram   = "sotto"
+	edgeProgram   = "sotto-edge"
+	relayProgram  = "sotto-turn"
+	clientProgram = "sotto-client"
+)
 
-// relayProgram also has a package and an image.
-const relayProgram = "sotto-turn"
+var allPrograms = []string{fullProgram, edgeProgram, relayProgram, clientProgram}
 
-// writeProgram writes the tarball of one of smallPrograms.
+// descriptions has the package descriptions of the servers that have only a part of the features.
+var descriptions = map[string]string{
+	edgeProgram: "video meeting server with end-to-end encryption, without accounts\n" +
+		"One process contains a WebRTC SFU, a web client and a TURN relay. Several form\na cluster in which meetings survive the loss of a machine.",
+	relayProgram: "TURN relay that forwards in the kernel\n" +
+		"A relay for Synapse, Nextcloud Talk, Jitsi and other WebRTC applications. It\ncan import the configuration of coturn.",
+}
+
+// writeProgram writes the package and the tarball of sotto-edge or sotto-turn.
 func (r *release) writeProgram(program, arch string) (t target, err error) {
 	path, err := r.compile(program, "linux", arch)
 	if err != nil {
@@ -21,7 +34,7 @@ func (r *release) writeProgram(program, arch string) (t target, err error) {
 	if err != nil {
 		return t, err
 	}
-	dependencies, err := r.listDependencies(path, program == "sotto-edge")
+	dependencies, err := r.listDependencies(path, program == edgeProgram)
 	if err != nil {
 		return t, err
 	}
@@ -34,19 +47,16 @@ func (r *release) writeProgram(program, arch string) (t target, err error) {
 	if err != nil {
 		return t, err
 	}
-	units := []string{"deploy/edge"}
-	if program == relayProgram {
-		units = []string{"deploy/turn/sotto*", "deploy/turn/sysusers.conf"}
-	}
-	unitFiles, err := r.readTracked(units...)
+	dir := strings.TrimPrefix(program, "sotto-") // in deploy
+	unitFiles, err := r.readTracked("deploy/"+dir+"/sotto*", "deploy/"+dir+"/sysusers.conf")
 	if err != nil {
 		return t, err
 	}
 	manual = append(manual, unitFiles...)
-	name := strings.TrimPrefix(program, "sotto-") + "_" + arch // a pattern for the tarball of sotto, *_linux_ARCH.tar.gz, must not match
+	name := dir + "_" + arch // a pattern for the tarball of sotto, *_linux_ARCH.tar.gz, must not match
 	archive, err := r.createTar(r.nameArtifact(name), append(manual, entry{path: program, mode: 0o755, content: binary}))
 	if err != nil {
 		return t, err
 	}
-	return t, r.writeArtifact(name+".tar.gz", compress(archive))
+	return t, errors.Join(r.writeArtifact(name+".tar.gz", compress(archive)), r.writeDeb(t, debPackage{description: descriptions[program], scripts: dir}, dir))
 }

@@ -10,13 +10,10 @@ package door
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"net"
 	"net/http"
-	"os"
 	"sync"
 	"time"
 
@@ -33,25 +30,7 @@ import (
 type Serve func(ctx context.Context, conn link.Conn)
 
 // Unix listens on a socket, in place of one that was left behind by a process that is gone.
-func Unix(path string) (net.Listener, error) {
-	l, err := net.Listen("unix", path)
-	if err != nil {
-		if c, dialErr := net.Dial("unix", path); dialErr == nil {
-			_ = c.Close()
-			return nil, fmt.Errorf("listener: %s is in use by another process: %w", path, err)
-		}
-		if rmErr := os.Remove(path); rmErr != nil && !errors.Is(rmErr, fs.ErrNotExist) {
-			return nil, fmt.Errorf("listener: %w", errors.Join(err, rmErr))
-		}
-		if l, err = net.Listen("unix", path); err != nil {
-			return nil, fmt.Errorf("listener: %w", err)
-		}
-	}
-	if err := os.Chmod(path, 0o600); err != nil {
-		return nil, fmt.Errorf("listener: %w", errors.Join(err, l.Close()))
-	}
-	return l, nil
-}
+func Unix(path string) (net.Listener, error) { return unixsock.Listen(path) }
 
 // Dial returns how a relay reaches a KMS behind a Unix socket.
 func Dial(path string) relay.Dial {

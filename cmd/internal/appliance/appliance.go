@@ -26,6 +26,7 @@ import (
 	inplace "github.com/sotto-edge/sotto/internal/feature/operations/upgrade"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver/meetingrelay"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/signaling/auth"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -165,6 +166,7 @@ type Appliance struct {
 	Routing   *member.Routing // nil on a single node
 	Meetings  *meetings.Meetings
 	turn      *turnserver.Server
+	public    *hostaddr.Public
 	relay     *meetingrelay.Link
 	mediaPort turnserver.MediaPort
 	upgrader  *inplace.Upgrader

@@ -8,6 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
@@ -21,21 +22,28 @@ import (
 
 // Examine runs the checks of `doctor`.
 func Examine(plugins Plugins, cfg config.Config, dir, version string) []doctor.Line {
-	lines := examineWith(plugins, cfg, dir, version, turnserver.ExamineEngine(cfg), meetings.ExamineSteering(cfg.Media), meetings.ExamineFanOut(cfg.Media))
-	return operations.MatchRunningProcess(lines, dir)
+	e := operations.Examination{Engine: turnserver.ExamineEngine(cfg), Steering: meetings.ExamineSteering(cfg.Media)}
+	lines := operations.MatchRunningProcess(examineWith(plugins, cfg, dir, version, e, meetings.ExamineFanOut(cfg.Media)), dir)
+	var own adminops.FindingList
+	if _, running := dirlock.ReadInstance(dir); running {
+		_ = fetchAdmin(dir, "/admin/v1/doctor", &own) // a relay or a witness has none, and the readiness check reports other failures
+	}
+	return operations.AdoptFindings(lines, own.Findings)
 }
 
-// examineWith runs the checks, given the state of the eBPF programs.
-func examineWith(plugins Plugins, cfg config.Config, dir, version string, engine *doctor.Engine, steering doctor.Steering, fanOut doctor.Line) []doctor.Line {
-	lines := append(plugins.Examine(cfg, dir, operations.Examination{Engine: engine, Steering: steering}), fanOut)
-	return member.AddChecks(lines, cfg, dir, version, func(path string, out any) error {
-		running, _ := dirlock.ReadInstance(dir)
-		client, err := apiclient.Admin(running.Admin, datadir.AdminToken(dir), tlscert.CertFile(datadir.Admin(dir)))
-		if err != nil {
-			return err
-		}
-		return client.Get(path, out)
-	})
+// examineWith runs the checks, given the state of the media port and the eBPF programs.
+func examineWith(plugins Plugins, cfg config.Config, dir, version string, e operations.Examination, fanOut doctor.Line) []doctor.Line {
+	lines := append(plugins.Examine(cfg, dir, e), fanOut)
+	return member.AddChecks(lines, cfg, dir, version, func(path string, out any) error { return fetchAdmin(dir, path, out) })
+}
+
+func fetchAdmin(dir, path string, out any) error {
+	running, _ := dirlock.ReadInstance(dir)
+	client, err := apiclient.Admin(running.Admin, datadir.AdminToken(dir), tlscert.CertFile(datadir.Admin(dir)))
+	if err != nil {
+		return err
+	}
+	return client.Get(path, out)
 }
 
 // NewPreflight returns the check of what Run would refuse on this machine. It is safe while the appliance

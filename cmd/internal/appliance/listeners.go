@@ -108,7 +108,10 @@ func (a *Appliance) openOperations(api API) (*operations.Operations, error) {
 		Node: string(member.GetNodeName(a.Cluster, a.Settings.Cluster)), Reloaded: a.reloaded.Load, Ready: a.checkReady,
 		ListFeatures: func() []string { return a.listFeatures(api.ListFeatures()) },
 		Examine: func(cfg config.Config) []doctor.Line {
-			return examineWith(a.Options.Plugins, cfg, a.DataDir, a.Options.Version, a.turn.DescribeEngine(), a.Meetings.Media.DescribeSteering(), a.Meetings.Media.DescribeFanOut())
+			e := operations.Examination{
+				Engine: a.turn.DescribeEngine(), Steering: a.Meetings.Media.DescribeSteering(), Port: &operations.MediaPort{Node: a.Meetings.Node, Public: a.public},
+			}
+			return examineWith(a.Options.Plugins, cfg, a.DataDir, a.Options.Version, e, a.Meetings.Media.DescribeFanOut())
 		},
 		Backups: api.Backups,
 		API:     api.Config, Public: a.Mux, Console: web.ConsoleHandler(), RoomIDs: a.RoomIDs,

@@ -15,6 +15,7 @@ import (
 func (a *Appliance) openMeetings(context.Context) (err error) {
 	c, public := a.State, hostaddr.TrackPublic(a.Settings.Media.PublicAddresses, a.Log)
 	a.Closers.AddFunc(public.Close)
+	a.public = public
 	a.addAddressCheck(public)
 	if a.turn, err = turnserver.Open(turnserver.Config{
 		Settings: a.Settings, Seed: c.Seed, Public: public, Sockets: &a.Options.Process.Sockets, Log: a.Log, Metrics: a.Metrics,

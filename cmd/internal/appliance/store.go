@@ -37,6 +37,11 @@ func DescribeStore(cfg config.Config, dir string, features []*store.Domain) stor
 	}
 }
 
+// UnreadableError is the result of [CheckData] for a database that is damaged or unavailable.
+type UnreadableError struct{ error }
+
+func (e UnreadableError) Unwrap() error { return e.error }
+
 // CheckData returns an error if the data directory or the database has data of a feature that the program
 // lacks. It changes neither.
 func CheckData(ctx context.Context, e edition.Edition, cfg config.Config, dir string) error {
@@ -56,7 +61,7 @@ func checkSchemas(ctx context.Context, e edition.Edition, cfg config.Config, dir
 	}
 	schemas, err := readonly.ListSchemas(ctx, database)
 	if err != nil {
-		return fmt.Errorf("%s: %w", name, err)
+		return UnreadableError{fmt.Errorf("%s: %w", name, err)}
 	}
 	return e.CheckSchemas(name, schemas)
 }

@@ -4,35 +4,24 @@ import (
 	"context"
 	"io"
 
+	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/dbmove"
-	"github.com/sotto-edge/sotto/internal/control/settings"
-	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/blobs"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
-	"github.com/sotto-edge/sotto/internal/feature/operations"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
 // CoreTarget describes the data of the appliance itself.
 func CoreTarget(cfg config.Config, dir string) backups.Target {
-	return backups.Target{
-		Name: supervisor.Core, Dir: dir, Store: CoreStore(dir, cfg),
-		Markers: &operations.DatabaseMarkers{Store: cfg.Store, DataDir: dir},
-		OpenBlobs: func() (backups.BlobStore, error) {
-			live, err := blobs.Open(datadir.Files(dir), cfg.Messaging.FilesBucket, cfg.Messaging.FilesCredentials)
-			return blobStore{live}, err
-		},
-		Files: []string{
-			"seed", "owner-token", "webhook-secret", "admin", "tls", settings.FileName,
-			// Not the join tokens: a restore would make used ones valid again.
-			"cluster/" + pki.AuthorityFile, "cluster/" + roster.FileName, "cluster/" + pki.NodeFile,
-		},
+	target := appliance.DescribeBackup(cfg, dir, ListFeatureDomains())
+	target.OpenBlobs = func() (backups.BlobStore, error) {
+		live, err := blobs.Open(datadir.Files(dir), cfg.Messaging.FilesBucket, cfg.Messaging.FilesCredentials)
+		return blobStore{live}, err
 	}
+	return target
 }
 
 // DescribeNode describes an appliance and its services for backups. configFile may be empty.

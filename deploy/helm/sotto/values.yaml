@@ -3,6 +3,8 @@
 url: ""      # such as https://meet.example.org
 domain: ""   # of your users' email addresses; it cannot be changed later
 
+program: sotto   # of the image; sotto-edge needs accounts: false, and runs only core
+
 image:
   repository: ""
   tag: ""    # default: the chart's appVersion

@@ -136,3 +136,10 @@ func ReadStartTime(dir string) (time.Time, error) {
 	}
 	return info.ModTime(), nil
 }
+
+// IsEditedSinceStart reports whether the running instance may have read an earlier version of a file.
+func IsEditedSinceStart(dir, file string) bool {
+	info, infoErr := os.Stat(file)
+	started, err := ReadStartTime(dir)
+	return infoErr != nil || err != nil || info.ModTime().After(started)
+}

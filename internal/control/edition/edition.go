@@ -29,8 +29,7 @@ func (e Edition) RenameCommands(message string) string {
 		pairs = []string{
 			"`sotto serve", "`sotto-edge serve", "`sotto doctor", "`sotto-edge doctor", "`sotto migrate", "`sotto-edge migrate",
 			"run `sotto setup databases`, or ", "",
-			"run `sotto setup kernel-forwarding on`, set core.kernelForwarding in the Helm chart, or ", "",
-			" (in the image, with the entry point sotto-with-ebpf)", "",
+			"`sotto restore`", "`sotto-edge restore`", "`sotto setup kernel-forwarding", "`sotto-edge setup kernel-forwarding",
 		}
 	case TURN: // messages quote `sotto serve` where they need the admin listener
 		pairs = []string{

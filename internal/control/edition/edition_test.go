@@ -117,7 +117,7 @@ func TestRenameCommands(t *testing.T) {
 	const message = "is `sotto serve` running? Try `sotto ctl turn`, or `sotto restore`"
 	for e, want := range map[Edition]string{
 		Full: message,
-		Edge: "is `sotto-edge serve` running? Try `sotto-edge ctl turn`, or `sotto restore`",
+		Edge: "is `sotto-edge serve` running? Try `sotto-edge ctl turn`, or `sotto-edge restore`",
 		TURN: "is `sotto-turn serve --admin` running? Try `sotto-turn ctl turn`, or `sotto restore`",
 	} {
 		if got := e.RenameCommands(message); got != want {
@@ -128,7 +128,7 @@ func TestRenameCommands(t *testing.T) {
 
 func TestSmallProgramsHaveTheirOwnForwardingRemedy(t *testing.T) {
 	for _, e := range []Edition{Edge, TURN} {
-		if got := e.RenameCommands(capability.KernelForwardingRemedy); strings.Contains(got, "`sotto ") || strings.Contains(got, "core.") {
+		if got := e.RenameCommands(capability.KernelForwardingRemedy); strings.Contains(got, "`sotto ") || strings.Contains(got, "core.") != (e == Edge) {
 			t.Error(got)
 		}
 	}

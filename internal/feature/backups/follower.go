@@ -24,7 +24,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/run"
-	"github.com/sotto-edge/sotto/kms/door"
 )
 
 const maxListingBytes = 64 << 20
@@ -44,7 +43,7 @@ func listenForOrders(dataDir, service string) (net.Listener, error) {
 		return nil, err
 	}
 	socket := locateOrderSocket(dataDir, service)
-	listener, err := door.Unix(socket)
+	listener, err := unixsock.Listen(socket)
 	if err != nil || !datadir.IsSeparated(dataDir) {
 		return listener, err
 	}

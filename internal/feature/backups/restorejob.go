@@ -18,7 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/control/dbmove"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
-	"github.com/sotto-edge/sotto/internal/kms/restoremark"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -138,6 +138,11 @@ func (j *restoreJob) stage(ctx context.Context, identities []age.Identity) (err 
 		if j.staged, j.inventory, err = from.unpack(dir, j.target.kind(), identities); err != nil {
 			return j.addRemedy(err)
 		}
+		if check := j.target.CheckSchemas; check != nil {
+			if err := check(slices.Collect(maps.Keys(j.staged.Manifest.Versions))); err != nil {
+				return fmt.Errorf("restore: %w", err)
+			}
+		}
 		for _, name := range j.staged.Files() { // the appliance must not be able to plant files for a service
 			if top, _, _ := strings.Cut(name, "/"); slices.Contains(j.target.serviceDirs, top) {
 				return fmt.Errorf("restore: %s has the file %q, which belongs to a service", j.name, name)
@@ -237,7 +242,7 @@ func (j *restoreJob) apply(ctx context.Context, out io.Writer) error {
 	if !j.target.isKMS() {
 		return nil
 	}
-	if err := j.asOwner(func() error { return restoremark.Write(j.target.Dir) }); err != nil {
+	if err := j.asOwner(func() error { return atomicfile.Put(datadir.KMSRestoreMark(j.target.Dir), nil, 0o600) }); err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
 	file := datadir.KMSSealKey(j.target.Dir)

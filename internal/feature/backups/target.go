@@ -31,6 +31,8 @@ type Target struct {
 	OpenBlobs func() (BlobStore, error)
 	// Markers is nil for a service.
 	Markers LossMarkers
+	// CheckSchemas may refuse a backup by the schemas of its database. It may be nil.
+	CheckSchemas func([]string) error
 
 	ownUser       bool                   // Dir belongs to a service, which may run as its own user
 	optional      bool                   // a restore can do without its backup
@@ -66,6 +68,12 @@ func TargetOf(data *supervisor.Data) Target {
 // data directory.
 func (t Target) AssignNode(dataDir string) Target {
 	t.node = readNodeName(dataDir)
+	return t
+}
+
+// AssignOwner makes root read and write the target as the owner of its directory.
+func (t Target) AssignOwner() Target {
+	t.ownUser = true
 	return t
 }
 

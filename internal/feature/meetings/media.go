@@ -62,6 +62,10 @@ func openMedia(cfg Config, service *signaling.Service, observer sfu.Observer, re
 		_ = m.fanOut.close()
 		return nil, fmt.Errorf("media.port: %w (run `sotto doctor` for details)", err)
 	}
+	if granted := m.Node.Features(); granted.ReceiveBuffer > 0 && (granted.ReceiveBuffer < node.ReceiveBuffer || granted.SendBuffer < node.SendBuffer) {
+		cfg.Log.Warn("UDP buffers are smaller than configured; raise net.core.rmem_max and net.core.wmem_max, and restart",
+			"receive", granted.ReceiveBuffer, "send", granted.SendBuffer, "receive_buffer", node.ReceiveBuffer, "send_buffer", node.SendBuffer)
+	}
 	if cfg.Settings.Media.ShedLoad {
 		m.Node.StartLoadShedding()
 	}

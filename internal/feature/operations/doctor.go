@@ -49,18 +49,20 @@ type Examination struct {
 	// The state of the eBPF programs.
 	Engine   *doctor.Engine
 	Steering doctor.Steering
+	// Port is nil in another process than the appliance's.
+	Port *MediaPort
 }
 
 // Examine runs the checks of `sotto doctor`.
 func Examine(cfg config.Config, dir string, e Examination) []doctor.Line {
 	services := e.Services
-	examined := doctor.Config{Config: cfg, DataDir: dir, Machine: doctor.Here{}, Engine: e.Engine, Steering: e.Steering}
+	examined := doctor.Config{Config: cfg, DataDir: dir, Engine: e.Engine, Steering: e.Steering}
 	if running, ok := dirlock.ReadInstance(dir); ok {
 		examined.RunningPID = running.PID
 		examined.Services = services.Examine(dir)
 	}
 	examined.Backups = mergeBackupFailures(examineBackups(cfg.Backup, services.ListBackupStates(dir)))
-	lines := append(withACMECheck(doctor.Examine(examined), cfg, dir), examineConnectors(e.Connectors)...)
+	lines := append(withACMECheck(examineMachine(examined, e.Port), cfg, dir), examineConnectors(e.Connectors)...)
 	lines = append(lines, examineDatabaseTLS(cfg)...)
 	if examined.RunningPID != 0 {
 		lines = append(lines, examineProtections(examined.RunningPID, dir, e)...)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 )
@@ -18,6 +19,24 @@ func MatchRunningProcess(lines []doctor.Line, dir string) []doctor.Line {
 	}
 	metrics, _ := fetchAdminPage(running, dir, "/metrics") // the readiness check reports a failure
 	return matchMetrics(lines, metrics)
+}
+
+// AdoptFindings replaces doctor's lines about the media port by those of the running appliance, whose
+// sockets and addresses date from its own start.
+func AdoptFindings(lines []doctor.Line, findings []adminops.Finding) []doctor.Line {
+	for _, check := range []string{"udp buffers", "addresses"} {
+		var adopted []doctor.Line
+		for _, f := range findings {
+			if f.Check == check {
+				adopted = append(adopted, doctor.Line{Status: doctor.Status(f.Status), Check: check, Found: f.Found, Do: f.Remedy})
+			}
+		}
+		isCheck := func(l doctor.Line) bool { return l.Check == check }
+		if at := slices.IndexFunc(lines, isCheck); at >= 0 && len(adopted) > 0 {
+			lines = slices.Insert(slices.DeleteFunc(lines, isCheck), at, adopted...)
+		}
+	}
+	return lines
 }
 
 func matchMetrics(lines []doctor.Line, metrics string) (out []doctor.Line) {

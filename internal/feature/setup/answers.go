@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
-	"unicode/utf8"
 
 	"golang.org/x/term"
 )
@@ -42,24 +40,6 @@ func (a *Answers) inherit(earlier Answers) {
 	a.Search, a.PublicConsole = cmp.Or(a.Search, earlier.Search), cmp.Or(a.PublicConsole, earlier.PublicConsole)
 	a.KernelForwarding, a.BehindProxy = cmp.Or(a.KernelForwarding, earlier.KernelForwarding), a.BehindProxy || earlier.BehindProxy
 	a.Name, a.NoDNSCheck = cmp.Or(a.Name, earlier.Name), a.NoDNSCheck || earlier.NoDNSCheck
-}
-
-// parseHost accepts NAME and NAME:PORT, also as an https URL. It converts an international name.
-func parseHost(host string) (*url.URL, error) {
-	authority := strings.TrimSuffix(strings.TrimPrefix(strings.ToLower(host), "https://"), "/")
-	u, err := url.Parse("https://" + authority)
-	if err != nil || u.Host != authority || u.Hostname() == "" {
-		return nil, fmt.Errorf("%q is not a host name such as meet.example.org", host)
-	}
-	if name := u.Hostname(); utf8.RuneCountInString(name) != len(name) {
-		ascii, err := parseDomain(name)
-		if err != nil {
-			return nil, err
-		}
-		u.Host = ascii + strings.TrimPrefix(u.Host, name)
-	}
-	u.Host = strings.TrimSuffix(u.Host, ":443")
-	return u, nil
 }
 
 func checkDestination(to string) error {

@@ -6,11 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
-	"net/netip"
 	"os"
-	"os/exec"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,18 +14,13 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/control/dirlock"
-	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
-const (
-	dnsTimeout    = 10 * time.Second
-	bucketTimeout = 20 * time.Second
-)
+const bucketTimeout = 20 * time.Second
 
 var errForeignBackups = errors.New("holds the backups of another installation; restore them with `sotto restore --kit -`, or choose another --backup-to")
 
@@ -116,103 +107,34 @@ func (p *plan) checkTraversable(dir string) error {
 	return nil
 }
 
-// checkTLSFiles fails if root can read a certificate or a key, but the user of the appliance's unit cannot.
-func (p *plan) checkTLSFiles(unitUser string) (err error) {
-	if _, unknown := user.Lookup(unitUser); !p.managed || os.Geteuid() != 0 || unknown != nil {
-		return nil
+// offerProxy leaves the public port to a web server on this machine, if the operator wants that.
+func (p *plan) offerProxy(ask *prompter, file *hostsetup.File) error {
+	public := p.describeServer().GetPublicPort()
+	if !p.BehindProxy && p.describeServer().IsPublicPortTaken() {
+		ask.explain("Another program uses TCP port " + public + ". If it is a web server such as nginx or Caddy, it can pass requests to Sotto.")
+		p.BehindProxy = *ask.askYesNo("Run Sotto behind that web server?")
 	}
-	c := p.appliance
-	for _, file := range []string{c.TLS.CertFile, c.TLS.KeyFile, c.Server.AdminCertFile, c.Server.AdminKeyFile} {
-		if file == "" {
-			continue
-		}
-		// test prints nothing, so output means that runuser itself has failed.
-		out, failure := exec.Command("runuser", "-u", unitUser, "--", "test", "-r", file).CombinedOutput()
-		if _, exited := errors.AsType[*exec.ExitError](failure); exited && len(out) == 0 {
-			err = errors.Join(err, fmt.Errorf("the user %s cannot read %s; give its group access to the file and its directories", unitUser, file))
-		}
+	if !p.BehindProxy {
+		return ask.err
 	}
-	return err
-}
-
-// checkDNS resolves the public name. If that shows a NAT, it makes the name the address for media.
-func (p *plan) checkDNS(ctx context.Context, file *configFile) error {
-	u, err := parseHost(p.appliance.Server.URL)
-	if err != nil || p.NoDNSCheck {
+	if err := p.describeServer().MoveBehindProxy(file, p.Set); err != nil {
 		return err
 	}
-	local, err := hostaddr.ListAssigned()
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, dnsTimeout)
-	defer cancel()
-	host := u.Hostname()
-	found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-	if err != nil {
-		return fmt.Errorf("%w\nCreate these DNS records, or pass --no-dns-check:\n%s", err, formatRecords(host, local))
-	}
-	finding, isForwarded := assessAddresses(found, local)
-	p.report("DNS", "%s %s", host, finding)
-	if isForwarded && len(p.appliance.Media.PublicAddresses) == 0 {
-		file.addItem("media.public_addresses", host)
-	}
-	return nil
+	return p.validateConfig(file)
 }
 
-// assessAddresses describes the addresses of the public name, and reports whether one is not local.
-func assessAddresses(found []netip.Addr, local []netip.Prefix) (finding string, isForwarded bool) {
-	var own, other []string
-	for _, a := range found {
-		switch a = a.Unmap(); {
-		case a.IsLoopback():
-		case hostaddr.Contains(local, a):
-			own = append(own, a.String())
-		default:
-			other = append(other, a.String())
-		}
+// checkMachine checks the certificate's files, DNS and the ports.
+func (p *plan) checkMachine(ctx context.Context, file *hostsetup.File) (err error) {
+	server := p.describeServer()
+	if p.managed {
+		err = server.CheckTLSFiles("sotto")
 	}
-	switch {
-	case other != nil:
-		return "is " + strings.Join(other, ", ") + ", which is not on this machine; Sotto assumes that a NAT forwards the ports", true
-	case own != nil:
-		return "is " + strings.Join(own, ", ") + ", this machine", false
+	if !p.NoDNSCheck {
+		err = errors.Join(err, server.CheckDNS(ctx, file))
 	}
-	return "is a loopback address here, so its public records were not checked; behind a NAT, set media.public_addresses", false
+	return errors.Join(err, server.CheckPorts())
 }
 
-// formatRecords returns zone file lines for the machine's public addresses.
-func formatRecords(host string, local []netip.Prefix) string {
-	ipv4, ipv6 := "<public address of this machine>", ""
-	for _, prefix := range slices.Backward(local) {
-		switch a := prefix.Addr(); {
-		case !a.IsGlobalUnicast() || a.IsPrivate():
-		case a.Is4():
-			ipv4 = a.String()
-		default:
-			ipv6 = fmt.Sprintf("\n  %s. AAAA %s", host, a)
-		}
-	}
-	return fmt.Sprintf("  %s. A %s%s", host, ipv4, ipv6)
-}
-
-// checkPorts returns the failures that `sotto doctor` would report, of the clock and the data
-// directory too. It cannot see a firewall.
-func (p *plan) checkPorts() (err error) {
-	running, _ := dirlock.ReadInstance(p.dataDir)
-	for _, line := range doctor.Examine(doctor.Config{Config: p.appliance, DataDir: p.dataDir, RunningPID: running.PID, Machine: doctor.Here{}}) {
-		if line.Status == doctor.Fail {
-			err = errors.Join(err, fmt.Errorf("%s: %s\n  %s", line.Check, line.Found, line.Do))
-		}
-	}
-	switch {
-	case p.isPublicPortTaken():
-		err = errors.Join(err, fmt.Errorf("another program uses TCP %s; %s", p.getPublicPort(), proxyHint))
-	case err == nil && p.BehindProxy:
-		p.report("Ports", "Sotto listens on %s; media bypasses the proxy, so open UDP %d in your firewall", p.appliance.Server.Listen, p.appliance.Media.Port)
-	case err == nil:
-		_, port, _ := net.SplitHostPort(p.appliance.Server.Listen) // it has been validated
-		p.report("Ports", "TCP %s and UDP %d are available; open them in your firewall", port, p.appliance.Media.Port)
-	}
-	return err
+func (p *plan) describeServer() hostsetup.Server {
+	return hostsetup.Server{Config: p.appliance, DataDir: p.dataDir, BehindProxy: p.BehindProxy, Out: p.Stderr}
 }

@@ -7,22 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/net/idna"
+	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 )
 
 // mailProviders are common domains whose addresses do not belong to one organization.
 var mailProviders = strings.Fields(`163.com aol.com docomo.ne.jp fastmail.com gmail.com gmx.com gmx.de gmx.net googlemail.com
 	hotmail.co.jp hotmail.com icloud.com live.com mail.ru me.com outlook.com outlook.jp proton.me protonmail.com qq.com
 	web.de yahoo.co.jp yahoo.com yandex.ru`)
-
-// parseDomain returns a domain name in lower case, with A-labels (RFC 5890 §2.3.2.1).
-func parseDomain(name string) (string, error) {
-	ascii, err := idna.New(idna.MapForLookup(), idna.BidiRule(), idna.CheckHyphens(false), idna.VerifyDNSLength(true)).ToASCII(name)
-	if err != nil || strings.HasSuffix(ascii, ".") {
-		return "", fmt.Errorf("%q is not a domain name such as example.org", name)
-	}
-	return ascii, nil
-}
 
 func getMailDomain(email string) string { return email[strings.LastIndex(email, "@")+1:] }
 
@@ -32,9 +23,9 @@ func (a *Answers) normalizeNames() error {
 		return fmt.Errorf("%q is neither an email address nor a subcommand; run `sotto setup you@example.org`", a.Email)
 	}
 	typed := getMailDomain(a.Email)
-	domain, err := parseDomain(typed)
+	domain, err := hostsetup.ParseDomain(typed)
 	if a.Email = strings.TrimSuffix(a.Email, typed) + domain; err == nil && a.Domain != "" {
-		a.Domain, err = parseDomain(a.Domain)
+		a.Domain, err = hostsetup.ParseDomain(a.Domain)
 	}
 	return err
 }
@@ -44,14 +35,14 @@ func (a *Answers) resolveDomain() string {
 }
 
 // confirmDomain sets Domain. A mail provider's domain is taken only from the flag or the file.
-func (p *plan) confirmDomain(ask *prompter, file *configFile) error {
+func (p *plan) confirmDomain(ask *prompter, file *hostsetup.File) error {
 	proposed := p.resolveDomain()
-	if p.Domain != "" || strings.EqualFold(file.getString("identity.domain"), proposed) {
+	if p.Domain != "" || strings.EqualFold(file.GetString("identity.domain"), proposed) {
 		p.Domain = proposed
 		return nil
 	}
 	accept := func(name string) (err error) {
-		if p.Domain, err = parseDomain(name); slices.Contains(mailProviders, p.Domain) {
+		if p.Domain, err = hostsetup.ParseDomain(name); slices.Contains(mailProviders, p.Domain) {
 			return fmt.Errorf("%s belongs to a mail provider, and the organization's domain cannot be changed later; name your own (--domain)", p.Domain)
 		}
 		return err

@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/auth/servicekey"
 	"github.com/sotto-edge/sotto/internal/control/exposure"
+	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/control/kitrecord"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
@@ -56,7 +57,7 @@ func (in installer) install(ctx context.Context) error {
 		}},
 		{"approve the recording connector", in.approveRecorder},
 		{"turn on search", in.enableSearch},
-		{"obtain the certificate", in.awaitCertificate},
+		{"obtain the certificate", in.plan.describeServer().AwaitCertificate},
 		{"make the first backup", in.makeBackup},
 		{"check the installation", in.reportFindings},
 		{"record the data directory", func(context.Context) error { return datamarker.Write(in.plan.ConfigFile, in.plan.dataDir) }},
@@ -282,4 +283,11 @@ func (in installer) deliverKit(context.Context) error {
 		}
 	}
 	return p.state.remove()
+}
+
+func (in installer) configureForwarding(ctx context.Context) error {
+	if !in.plan.managed {
+		return nil
+	}
+	return hostsetup.ConfigureForwarding(ctx, systemd.Appliance, in.plan.KernelForwarding, in.plan.Stderr)
 }

@@ -54,10 +54,10 @@ func TestUnreadableTLSKeyIsReported(t *testing.T) {
 	suite.RequireRoot(t)
 	p := &plan{managed: true}
 	p.appliance.TLS.CertFile = os.DevNull
-	must.Succeed(t, p.checkTLSFiles("nobody"))
+	must.Succeed(t, p.describeServer().CheckTLSFiles("nobody"))
 	p.appliance.TLS.KeyFile = filepath.Join(t.TempDir(), "tls.key")
 	must.Succeed(t, os.WriteFile(p.appliance.TLS.KeyFile, nil, 0o600))
-	if err := p.checkTLSFiles("nobody"); err == nil || !strings.Contains(err.Error(), "tls.key") {
+	if err := p.describeServer().CheckTLSFiles("nobody"); err == nil || !strings.Contains(err.Error(), "tls.key") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -75,7 +75,7 @@ func TestSelfSignedCertificateIsExplained(t *testing.T) {
 		var out strings.Builder
 		p := &plan{Config: Config{Stderr: &out}, dataDir: t.TempDir()}
 		p.appliance.Server.URL, p.appliance.TLS.CertFile, p.BehindProxy = "https://"+tt.host, tt.certFile, tt.proxy
-		must.Succeed(t, installer{plan: p}.awaitCertificate(t.Context()))
+		must.Succeed(t, p.describeServer().AwaitCertificate(t.Context()))
 		if strings.Contains(out.String(), "needs a public DNS name") != tt.want {
 			t.Errorf("%+v: printed %q", tt, &out)
 		}

@@ -16,6 +16,8 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/edition"
+	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/storage/datadir/datamarker"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
@@ -29,12 +31,12 @@ func makePlan(ctx context.Context, cfg Config) (_ *plan, err error) {
 	}
 	p := &plan{Config: cfg, managed: systemd.Manages(cfg.ConfigFile)}
 	if !p.managed && cfg.KernelForwarding != nil {
-		return nil, errForwardingUnmanaged
+		return nil, hostsetup.ErrForwardingUnmanaged
 	}
 	if p.state, err = loadState(ctx, cfg.ConfigFile, p.managed); err != nil {
 		return nil, err
 	}
-	file, err := readConfigFile(cfg.ConfigFile)
+	file, err := hostsetup.ReadFile(cfg.ConfigFile, edition.Full)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +64,7 @@ func makePlan(ctx context.Context, cfg Config) (_ *plan, err error) {
 		return nil, err
 	}
 	p.report("Domain", "%s, which cannot be changed later", p.appliance.Identity.Domain)
-	if err := errors.Join(p.checkPaths(), p.checkTLSFiles("sotto"), p.checkBuckets(ctx), p.checkDNS(ctx, file), p.checkPorts()); err != nil {
+	if err := errors.Join(p.checkPaths(), p.checkBuckets(ctx), p.checkMachine(ctx, file)); err != nil {
 		return nil, err
 	}
 	p.state.Answers, p.state.DataDir = p.Answers, p.dataDir
@@ -70,7 +72,7 @@ func makePlan(ctx context.Context, cfg Config) (_ *plan, err error) {
 }
 
 // locateData sets the data directory, and refuses an existing installation.
-func (p *plan) locateData(file *configFile, domain string) error {
+func (p *plan) locateData(file *hostsetup.File, domain string) error {
 	current, err := config.Read("", systemd.AddEnvironment(p.ConfigFile, os.Environ()))
 	if err != nil {
 		return err
@@ -79,12 +81,12 @@ func (p *plan) locateData(file *configFile, domain string) error {
 	if dir := current.Config.Server.DataDir; dir != "" && dir != p.Data {
 		return errors.New("SOTTO_SERVER_DATA_DIR names another data directory; unset it")
 	}
-	configured := file.getString("server.data_dir")
+	configured := file.GetString("server.data_dir")
 	if p.dataDir, err = config.ResolveDataDir(cmp.Or(p.Data, configured), os.Getenv, os.Getuid()); err != nil {
 		return err
 	}
 	dirs := []string{p.dataDir}
-	if dir, err := config.ResolveDataDir(configured, os.Getenv, os.Getuid()); err == nil && file.exists {
+	if dir, err := config.ResolveDataDir(configured, os.Getenv, os.Getuid()); err == nil && file.Exists {
 		dirs = append(dirs, dir)
 	}
 	for _, dir := range dirs {
@@ -112,14 +114,14 @@ func describeReset(dataDir string) string {
 }
 
 // askQuestions skips what a flag or the configuration file answers.
-func (p *plan) askQuestions(ask *prompter, file *configFile) (err error) {
+func (p *plan) askQuestions(ask *prompter, file *hostsetup.File) (err error) {
 	host, backups := "meet."+p.Domain, defaultBackupDir
 	if os.Geteuid() != 0 {
 		host, backups = host+":8443", p.dataDir+"-backups"
 	}
-	if p.Host == "" && file.getString("server.url") == "" && p.Set["server.url"] == "" {
+	if p.Host == "" && file.GetString("server.url") == "" && p.Set["server.url"] == "" {
 		ask.explain("\nFor a public name, Sotto gets a certificate from Let's Encrypt, whose terms you accept.")
-		p.Host = ask.askText("DNS name of this machine", host, func(host string) error { _, err := parseHost(host); return err })
+		p.Host = ask.askText("DNS name of this machine", host, func(host string) error { _, err := hostsetup.ParseHost(host); return err })
 	}
 	if p.BackupTo == "" && file.Get("backup.to") == nil && p.Set["backup.to"] == "" {
 		ask.explain("\nBackups are encrypted. Choose a mounted share or an S3 URL, so that they outlive this machine.")
@@ -146,39 +148,39 @@ func (p *plan) askQuestions(ask *prompter, file *configFile) (err error) {
 }
 
 // editConfig divides the answers between the file and the console's settings.
-func (p *plan) editConfig(file *configFile, domain string) error {
+func (p *plan) editConfig(file *hostsetup.File, domain string) error {
 	if p.Host != "" {
-		u, err := parseHost(p.Host)
+		u, err := hostsetup.ParseHost(p.Host)
 		if err != nil {
 			return err
 		}
-		file.setURL(u)
+		file.SetURL(u)
 	}
 	if p.Data != "" {
-		file.setValue("server.data_dir", p.dataDir)
+		file.SetValue("server.data_dir", p.dataDir)
 	}
 	for _, key := range []string{"identity.domain", "kms.domain"} {
-		if set := file.getString(key); p.state.loaded == nil && set != "" && set != "localhost" && !strings.EqualFold(set, domain) {
+		if set := file.GetString(key); p.state.loaded == nil && set != "" && set != "localhost" && !strings.EqualFold(set, domain) {
 			return fmt.Errorf("%s sets %s to %s; pass that as --domain, or remove the key", p.ConfigFile, key, set)
 		}
-		file.setValue(key, domain)
+		file.SetValue(key, domain)
 	}
 	if p.PublicConsole != nil {
-		file.setValue("console.public", *p.PublicConsole)
+		file.SetValue("console.public", *p.PublicConsole)
 	}
 	for _, key := range slices.Sorted(maps.Keys(p.Set)) {
-		file.setText(key, p.Set[key])
+		file.SetText(key, p.Set[key])
 	}
 	p.stored = map[string]any{"recording.enabled": true, "backup.recordings": true, "messaging.content_services": *p.Search}
-	return errors.Join(p.configureBackups(file), file.err)
+	return errors.Join(p.configureBackups(file), file.Err)
 }
 
-func (p *plan) configureBackups(file *configFile) error {
+func (p *plan) configureBackups(file *hostsetup.File) error {
 	key, err := age.ParseX25519Identity(p.state.BackupKey)
 	if err != nil {
 		return err
 	}
-	file.addItem("backup.keys", key.Recipient().String())
+	file.AddItem("backup.keys", key.Recipient().String())
 	if p.BackupCredentials != "" {
 		if p.stored["backup.bucket_credentials"], err = config.ReadSecret(p.BackupCredentials); err != nil {
 			return err
@@ -191,7 +193,7 @@ func (p *plan) configureBackups(file *configFile) error {
 		return fmt.Errorf("%s sets backup.to; remove that key, or omit --backup-to", p.ConfigFile)
 	case filepath.IsAbs(p.BackupTo):
 		p.BackupTo = filepath.Clean(p.BackupTo)
-		file.addItem("console.backup_directories", p.BackupTo)
+		file.AddItem("console.backup_directories", p.BackupTo)
 	case checkDestination(p.BackupTo) != nil:
 		return checkDestination(p.BackupTo)
 	case p.BackupCredentials == "" && file.Get("backup.credentials_file") == nil:
@@ -202,9 +204,9 @@ func (p *plan) configureBackups(file *configFile) error {
 }
 
 // validateConfig sets the text of the file and the configuration that the appliance will have.
-func (p *plan) validateConfig(file *configFile) error {
+func (p *plan) validateConfig(file *hostsetup.File) error {
 	p.text = file.Bytes()
-	report, err := file.readReport(p.ConfigFile)
+	report, err := file.ReadReport(p.ConfigFile)
 	if err != nil {
 		return err
 	}

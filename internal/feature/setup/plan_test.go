@@ -3,13 +3,14 @@ package setup
 import (
 	"io"
 	"net"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/control/edition"
+	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
@@ -39,7 +40,7 @@ func TestFileLeavesConsoleSettingsOpen(t *testing.T) {
 		t.Errorf("file:\n%s\nsettings: %v", p.text, p.stored)
 	}
 	must.Succeed(t, os.WriteFile(cfg.ConfigFile, p.text, 0o600))
-	for _, s := range must.Get(must.Get(readConfigFile(cfg.ConfigFile))(t).readReport("f"))(t).ListSettings() {
+	for _, s := range must.Get(must.Get(hostsetup.ReadFile(cfg.ConfigFile, edition.Full))(t).ReadReport("f"))(t).ListSettings() {
 		if s.Source == "file" {
 			t.Errorf("the file pins %s", s.Key)
 		}
@@ -98,18 +99,6 @@ func TestConcurrentRunIsRefused(t *testing.T) {
 	}
 }
 
-func TestDNSFindings(t *testing.T) {
-	local := []netip.Prefix{netip.MustParsePrefix("10.0.0.5/8"), netip.MustParsePrefix("2001:db8::5/64")}
-	for address, want := range map[string]bool{"::ffff:10.0.0.5": false, "2001:db8::5": false, "127.0.1.1": false, "203.0.113.10": true} {
-		if finding, isForwarded := assessAddresses([]netip.Addr{netip.MustParseAddr(address)}, local); isForwarded != want {
-			t.Errorf("%s: %s", address, finding)
-		}
-	}
-	if got := formatRecords("m.example", local); got != "  m.example. A <public address of this machine>\n  m.example. AAAA 2001:db8::5" {
-		t.Errorf("records:\n%s", got)
-	}
-}
-
 func TestDomains(t *testing.T) {
 	for _, c := range []struct{ email, flag, host, want string }{
 		{"admin@Müller.example", "", "", "xn--mller-kva.example"},
@@ -127,17 +116,6 @@ func TestDomains(t *testing.T) {
 		cfg.Domain = ""
 		if resumed := must.Get(makePlan(t.Context(), cfg))(t); resumed.Domain != c.want {
 			t.Errorf("%+v: a repeated run takes %s", c, resumed.Domain)
-		}
-	}
-}
-
-// Other tests run the recipes of the manual with nginx and Caddy.
-func TestProxyRecipesMatchManual(t *testing.T) {
-	printed := formatProxyRecipes(must.Get(parseHost("meet.example.org"))(t), "127.0.0.1:8443")
-	for _, language := range []string{"nginx", "caddyfile"} {
-		_, rest, found := strings.Cut(string(must.Get(os.ReadFile("../../../docs/operate/tls.md"))(t)), "```"+language+"\n")
-		if recipe, _, _ := strings.Cut(rest, "```"); !found || !strings.Contains(printed, recipe) {
-			t.Errorf("the %s recipe differs from docs/operate/tls.md:\n%s", language, printed)
 		}
 	}
 }

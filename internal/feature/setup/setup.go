@@ -17,11 +17,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
@@ -44,10 +44,7 @@ type Config struct {
 
 // report prints the result of a step.
 func (c Config) report(label, format string, args ...any) {
-	for line := range strings.SplitSeq(fmt.Sprintf(format, args...), "\n") {
-		fmt.Fprintf(c.Stderr, "%-15s%s\n", label, line)
-		label = ""
-	}
+	hostsetup.Report(c.Stderr, label, format, args...)
 }
 
 // plan is a checked description of the installation.

@@ -1,8 +1,8 @@
 // Package restoremark tells a KMS that it was restored from a backup, so that clients ask a member
 // before they undo the member changes that it has lost (docs/operate/messaging.md#recover-spaces-after-losing-keys).
 //
-// A restore calls [Write], because it must leave the database equal to the backup. The KMS calls
-// [Apply] at its next start.
+// A restore only creates datadir.KMSRestoreMark, because it must leave the database equal to the backup.
+// The KMS calls [Apply] at its next start.
 package restoremark
 
 import (
@@ -10,24 +10,18 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 
-const fileName = "restored"
-
 var putRestore = keyring.Domain.Query(`INSERT INTO kr_restore (org, at) VALUES (?, ?) ON CONFLICT (org) DO UPDATE SET at = excluded.at`)
-
-// Write marks the data directory of a KMS.
-func Write(dir string) error { return atomicfile.Put(filepath.Join(dir, fileName), nil, 0o600) }
 
 // Apply moves the mark, if there is one, to the database, where every node sees it.
 func Apply(ctx context.Context, dir, domain string, database *store.Store) error {
-	file := filepath.Join(dir, fileName)
+	file := datadir.KMSRestoreMark(dir)
 	if _, err := os.Lstat(file); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -90,14 +91,18 @@ func (p *Public) lookUp(ctx context.Context, host *publicHost) {
 	host.addrs, host.failing = addrs, false
 }
 
-// LookUpHost returns the addresses of a name in a stable order. It omits loopback addresses,
-// to which /etc/hosts often maps the machine's own name.
+// LookUpHost returns the addresses of a name in a stable order. It omits loopback addresses.
+// If there are no others, it asks DNS, because /etc/hosts often maps the machine's own name to one.
 func LookUpHost(ctx context.Context, name string) ([]netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", name)
 	if err != nil {
 		return nil, err
+	}
+	isLocalhost := strings.HasSuffix("."+strings.TrimSuffix(name, "."), ".localhost") // RFC 6761 §6.3
+	if !slices.ContainsFunc(found, netip.Addr.IsGlobalUnicast) && net.ParseIP(name) == nil && !isLocalhost {
+		found = queryNameServers(ctx, name)
 	}
 	var addrs []netip.Addr
 	for _, a := range found {
@@ -120,6 +125,18 @@ func (p *Public) List() (addrs []netip.Addr) {
 		addrs = append(addrs, host.addrs...)
 	}
 	return addrs
+}
+
+// ListUnresolved returns the host names that have not given an address yet.
+func (p *Public) ListUnresolved() (names []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, host := range p.hosts {
+		if !host.isSTUN && len(host.addrs) == 0 {
+			names = append(names, host.name)
+		}
+	}
+	return names
 }
 
 // ListForMedia is List for the SFU, to which port 0 stands for the media port.

@@ -138,3 +138,6 @@ const (
 	IdentityRelaySocket = "relay.sock"    // secure-channel frames of clients; in the socket directory
 	IdentityAdminSocket = "admin.sock"    // HTTP for the operator; in the data directory
 )
+
+// KMSRestoreMark returns the file that tells a KMS that it was restored from a backup.
+func KMSRestoreMark(kms string) string { return filepath.Join(kms, "restored") }

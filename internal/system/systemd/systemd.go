@@ -77,13 +77,3 @@ func runTool(ctx context.Context, input []byte, name string, args ...string) ([]
 	}
 	return out, nil
 }
-
-// ReadFailure returns an error with the appliance's last log line if its unit's last run has failed.
-func ReadFailure(ctx context.Context) error {
-	result, err := runTool(ctx, nil, "systemctl", "show", "--value", "--property=Result", "sotto.service")
-	if err != nil || string(bytes.TrimSpace(result)) == "success" {
-		return err
-	}
-	line, _ := runTool(ctx, nil, "journalctl", "--no-pager", "--output=cat", "--boot", "--lines=1", "--identifier=sotto")
-	return fmt.Errorf("sotto.service has failed (%s): %s", bytes.TrimSpace(result), bytes.TrimSpace(line))
-}

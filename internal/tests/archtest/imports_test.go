@@ -17,7 +17,7 @@ import (
 var update = flag.Bool("update", false, "rewrite the lists of imports of the small programs")
 
 // coreFeatures are the directories of internal/feature that sotto-edge may import.
-var coreFeatures = []string{"meetings", "turnserver", "cluster", "access", "operations"}
+var coreFeatures = []string{"meetings", "turnserver", "cluster", "access", "operations", "backups"}
 
 // A change to one of the lists shows a reviewer what a small program gains.
 func TestImportsOfSmallPrograms(t *testing.T) {

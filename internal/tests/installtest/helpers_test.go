@@ -34,6 +34,8 @@ const (
 
 func locateRelease(commit string) string { return checkout + "/.tools/releases/" + commit + "/sotto" }
 
+func locateEarlierEdge() string { return locateRelease(releaseWithPlainState) + "-edge" }
+
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if netns.Inside() {
@@ -64,9 +66,9 @@ func buildAndRunInNamespace() error {
 			return err
 		}
 	}
-	for _, commit := range []string{previousRelease, releaseWithPlainState} {
-		if _, err := os.Stat(locateRelease(commit)); err != nil && suite.Selected(suite.Operations) {
-			if err := buildEarlierRelease(commit); err != nil {
+	for _, binary := range []string{previousBinary, locateRelease(releaseWithPlainState), locateEarlierEdge()} {
+		if _, err := os.Stat(binary); err != nil && suite.Selected(suite.Operations) {
+			if err := buildEarlierRelease(binary); err != nil {
 				fmt.Fprintln(os.Stderr, err) // only the test that needs it fails
 			}
 		}
@@ -75,11 +77,12 @@ func buildAndRunInNamespace() error {
 	return err
 }
 
-func buildEarlierRelease(commit string) error {
+// buildEarlierRelease builds a binary whose path ends in COMMIT/PROGRAM.
+func buildEarlierRelease(binary string) error {
 	_, err := tryRun(exec.Command("sh", "-ec", `source=$(mktemp -d); trap 'rm -r "$source"' EXIT
 		git -C "$1" archive "$2" | tar x -C "$source"
-		CGO_ENABLED=0 go build -C "$source" -o sotto ./cmd/sotto
-		install -D "$source/sotto" "$3.$$"; mv "$3.$$" "$3"`, "-", checkout, commit, locateRelease(commit)))
+		CGO_ENABLED=0 go build -C "$source" -o sotto "./cmd/${3##*/}"
+		install -D "$source/sotto" "$3.$$"; mv "$3.$$" "$3"`, "-", checkout, filepath.Base(filepath.Dir(binary)), binary))
 	return err
 }
 
@@ -106,8 +109,10 @@ func findArtifact(t *testing.T, suffix string, programs ...string) string {
 	suite.Require(t, suite.Operations)
 	requireRelease(t, programs...)
 	files := must.Get(filepath.Glob(filepath.Join(os.Getenv(distVariable), "*"+suffix)))(t)
-	files = slices.DeleteFunc(files, func(file string) bool { // those of sotto-turn must be asked for by name
-		return strings.HasPrefix(filepath.Base(file), "sotto-turn_") && !strings.HasPrefix(suffix, "sotto-turn_")
+	files = slices.DeleteFunc(files, func(file string) bool { // those of the smaller programs must be asked for by name
+		return slices.ContainsFunc([]string{"sotto-turn_", "sotto-edge_"}, func(prefix string) bool {
+			return strings.HasPrefix(filepath.Base(file), prefix) && !strings.HasPrefix(suffix, prefix)
+		})
 	})
 	if len(files) != 1 {
 		t.Fatalf("files that end in %s: %q", suffix, files)

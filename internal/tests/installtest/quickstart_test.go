@@ -34,29 +34,29 @@ func awaitCertificate(t *testing.T, ca *acmetest.CA) server {
 }
 
 func TestMeetingsQuickStart(t *testing.T) {
-	shared := t.TempDir()
-	run(t, "tar", "-xf", findArtifact(t, "edge_"+runtime.GOARCH+".tar.gz", "systemd-nspawn", "nsenter"), "-C", shared,
-		"--transform=s,.*/,,", "--wildcards", "*/sotto-edge", "*/sotto-edge.service")
-	m, ca := bootWithCA(t, shared)
-	m.run(adaptCommands(readBlock(t, "start/meetings.md", "useradd")))
-	m.run(adaptCommands(fmt.Sprintf("cat >> %s <<'END'\n%sacme.directory = %q\nEND", configFile, readBlock(t, "start/meetings.md", "public_addresses"), ca.Directory)))
-	printed := strings.Fields(m.run(readBlock(t, "start/meetings.md", "owner-token")))
-	ownerToken := printed[len(printed)-1]
+	m, ca := bootWithCA(t, shareEdgePackage(t))
+	out := m.run(adaptCommands(readBlock(t, "start/meetings.md", "apt install")) + " --set acme.directory=" + ca.Directory)
+	t.Log(out)
+	ownerToken := out[strings.LastIndex(out, "\n")+1:]
+	must.Succeed(t, contains(out, "issued for "+hostName, "this machine"))
 	awaitCertificate(t, ca).holdMeeting(ownerToken).leave()
 	if strings.Contains(m.run("journalctl -u sotto-edge"), ownerToken) {
 		t.Error("the journal has the owner token")
 	}
 
 	report := m.run(readBlock(t, "start/meetings.md", "doctor"))
-	if t.Log(report); strings.Contains(report, " setup ") {
-		t.Error("the report advises the command setup, which sotto-edge lacks")
+	if t.Log(report); strings.Contains(report, "`sotto ") {
+		t.Error("the report advises a command of sotto")
 	}
-	m.run("systemd-analyze security --threshold=20 sotto-edge.service; systemctl reload sotto-edge; sotto-edge ctl conferences")
+	m.run(`test -z "$(systemd-analyze verify --man=no sotto-edge.service 2>&1)"; systemctl is-enabled sotto-edge
+		systemd-analyze security --threshold=20 sotto-edge.service; systemctl reload sotto-edge; sotto-edge ctl conferences
+		test $(stat -c %s /usr/bin/sotto-edge) -lt 60000000`)
 
-	run(t, "cp", findArtifact(t, runtime.GOARCH+".deb"), shared)
-	m.run(adaptCommands(readBlock(t, "operate/sotto-edge.md", "systemctl disable")))
-	m.await(readBlock(t, "operate/sotto-edge.md", "journalctl"), "Claim code", "Setup code", "administrator of example.org")
+	run(t, "cp", findArtifact(t, runtime.GOARCH+".deb"), m.locateFile("/mnt/test"))
+	m.run(adaptCommands(readBlock(t, "operate/sotto-edge.md", "identity.domain")))
+	m.await(readBlock(t, "operate/sotto-edge.md", "' code '"), "Claim code", "Setup code", "administrator of example.org")
 	awaitCertificate(t, ca).holdMeeting(ownerToken).leave()
+	m.expectFailure("systemctl is-active sotto-edge", "inactive")
 }
 
 func TestOrganizationQuickStart(t *testing.T) {

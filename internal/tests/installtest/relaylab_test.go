@@ -79,7 +79,7 @@ func runInBothLayouts(t *testing.T, test func(t *testing.T, behindNAT bool)) {
 
 // adaptCommands returns a block of the manual for this machine.
 func adaptCommands(block string) string {
-	return "cd /mnt/test\n" + strings.NewReplacer("turn.example.org", hostName, "meet.example.org", hostName, "you@example.org", email, "apt install", "apt-get -y install").Replace(strings.TrimSpace(block))
+	return "cd /mnt/test\n" + strings.NewReplacer("turn.example.org", hostName, "meet.example.org", hostName, "you@example.org", email, "apt install", "apt-get -y install", "apt remove", "apt-get -y remove").Replace(strings.TrimSpace(block))
 }
 
 // copyFromHost copies files and their libraries to a machine, which has no Debian mirror.

@@ -32,6 +32,18 @@ app.kubernetes.io/managed-by: {{ (first .).Release.Service }}
 
 {{- define "sotto.tag" }}{{ .Values.image.tag | default .Chart.AppVersion }}{{ end }}
 
+{{- define "sotto.program" -}}
+{{- $program := .Values.program | default "sotto" }}
+{{- if not (has $program (list "sotto" "sotto-edge")) }}{{ fail "set program to sotto or sotto-edge" }}{{ end }}
+{{- if eq $program "sotto-edge" }}
+{{- if .Values.accounts }}{{ fail "set accounts=false: sotto-edge has none" }}{{ end }}
+{{- range list "sip" "content" "inbound" "recorder" "streaming" "captions" }}
+{{- if include "sotto.enabled" (list $ .) }}{{ fail (printf "set %s.enabled=false, or program=sotto: sotto-edge has no such service" .) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $program }}
+{{- end }}
+
 {{- define "sotto.url" }}{{ required "set url, such as https://meet.example.org" .Values.url }}{{ end }}
 
 {{- define "sotto.domain" }}{{ required "set domain, or accounts=false" .Values.domain }}{{ end }}

@@ -132,7 +132,7 @@ spec:
           lifecycle:
             preStop:
               exec:
-                command: [sotto, ctl, node, drain, "--timeout={{ .Values.core.drainSeconds }}s"]
+                command: [{{ include "sotto.program" . }}, ctl, node, drain, "--timeout={{ .Values.core.drainSeconds }}s"]
       volumes:
         - {name: tmp, emptyDir: {}}
         - {name: config, configMap: {name: {{ $name }}}}

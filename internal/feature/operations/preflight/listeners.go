@@ -78,6 +78,22 @@ func FindPortCollisions(cfg config.Config, dir string) []config.Problem {
 	return findCollisions(preflight{cfg: cfg, dir: dir}.listListeners())
 }
 
+// FindTakenPorts returns a problem for each key whose port another program uses. running is the configuration
+// of the server that runs on dir, whose ports do not count, or nil.
+func FindTakenPorts(cfg config.Config, running *config.Config, dir string) (problems []config.Problem) {
+	var own []listenAddress
+	if running != nil {
+		own = preflight{cfg: *running, dir: dir}.listListeners()
+	}
+	for _, l := range (preflight{cfg: cfg, dir: dir}).listListeners() {
+		if !slices.ContainsFunc(own, l.overlaps) && errors.Is(l.tryBind(l.port), unix.EADDRINUSE) {
+			problems = append(problems, config.Problem{Key: l.key, What: fmt.Sprintf(
+				"another program uses %s port %s; `ss -lnp --%s` names it; stop it, or choose another port", strings.ToUpper(l.network), l.port, l.network)})
+		}
+	}
+	return problems
+}
+
 func findCollisions(all []listenAddress) (problems []config.Problem) {
 	for i, l := range all {
 		j := slices.IndexFunc(all[:i], func(other listenAddress) bool { return other.key != l.key && l.overlaps(other) })

@@ -36,7 +36,7 @@ func (p *plan) start(ctx context.Context) error {
 		return err
 	}
 	forgetIssuanceError()
-	if p.wasRunning && !p.replacesCoturn && bytes.Equal(p.previous, p.file.Bytes()) && !isEditedSinceStart() {
+	if p.wasRunning && !p.replacesCoturn && bytes.Equal(p.previous, p.file.Bytes()) && !dirlock.IsEditedSinceStart(dataDir, systemd.RelayConfigFile) {
 		return systemd.Control(ctx, "reload", systemd.RelayUnit) // keeps the allocations, and retries ACME
 	}
 	if err := writeForRelay(systemd.RelayConfigFile, p.file.Bytes()); err != nil {
@@ -47,13 +47,7 @@ func (p *plan) start(ctx context.Context) error {
 			return err
 		}
 	}
-	return systemd.RestartRelay(ctx)
-}
-
-func isEditedSinceStart() bool {
-	file, fileErr := os.Stat(systemd.RelayConfigFile)
-	started, err := dirlock.ReadStartTime(dataDir)
-	return fileErr != nil || err != nil || file.ModTime().After(started)
+	return systemd.Relay.Restart(ctx)
 }
 
 func (p *plan) rollBack(ctx context.Context, links tlscert.Files) error {
@@ -61,7 +55,7 @@ func (p *plan) rollBack(ctx context.Context, links tlscert.Files) error {
 	if p.previous == nil {
 		err = errors.Join(err, os.RemoveAll(systemd.RelayConfigFile))
 	} else if err = errors.Join(err, writeForRelay(systemd.RelayConfigFile, p.previous)); p.wasRunning {
-		err = errors.Join(err, systemd.RestartRelay(ctx))
+		err = errors.Join(err, systemd.Relay.Restart(ctx))
 	}
 	if p.replacesCoturn {
 		err = errors.Join(err, p.resumeCoturn(ctx))

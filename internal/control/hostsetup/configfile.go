@@ -1,4 +1,4 @@
-package setup
+package hostsetup
 
 import (
 	"bytes"
@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
@@ -22,18 +23,21 @@ const (
 	newConfig      = header + "# `sotto config` prints every key with its default.\n\n[server]\n\n[media]\nmax_participants = 200\n"
 )
 
-// configFile is a configuration that is being edited. It keeps the errors of all edits.
-type configFile struct {
+// File is a configuration that is being edited. It keeps the errors of all edits.
+type File struct {
 	*tomledit.Document
-	exists bool
-	err    error
+	Exists bool
+	Err    error
+
+	edition edition.Edition
 }
 
-func readConfigFile(name string) (*configFile, error) {
+// ReadFile reads the configuration of a program, or starts a new one.
+func ReadFile(name string, e edition.Edition) (*File, error) {
 	text, err := os.ReadFile(name)
-	f := &configFile{exists: err == nil}
+	f := &File{Exists: err == nil, edition: e}
 	if errors.Is(err, fs.ErrNotExist) {
-		text = []byte(newConfig)
+		text = []byte(e.RenameCommands(newConfig))
 	} else if err != nil {
 		return nil, err
 	}
@@ -43,8 +47,8 @@ func readConfigFile(name string) (*configFile, error) {
 	return f, nil
 }
 
-// getString returns "" for a placeholder of the package.
-func (f *configFile) getString(key string) string {
+// GetString returns "" for a placeholder of the package.
+func (f *File) GetString(key string) string {
 	value, _ := f.Get(key).(string)
 	if value == "https://<host name>" || value == "<email domain>" {
 		return ""
@@ -52,45 +56,46 @@ func (f *configFile) getString(key string) string {
 	return value
 }
 
-func (f *configFile) setValue(key string, value any) { f.err = errors.Join(f.err, f.Set(key, value)) }
+// SetValue sets a key.
+func (f *File) SetValue(key string, value any) { f.Err = errors.Join(f.Err, f.Set(key, value)) }
 
-// setText sets a key of any type.
-func (f *configFile) setText(key, text string) { f.setValue(key, settings.ParseOverride(key, text)) }
+// SetText sets a key of any type.
+func (f *File) SetText(key, text string) { f.SetValue(key, settings.ParseOverride(key, text)) }
 
-// addItem adds an item to a list, which the file may give as a single value.
-func (f *configFile) addItem(key, item string) {
+// AddItem adds an item to a list, which the file may give as a single value.
+func (f *File) AddItem(key, item string) {
 	list, isList := f.Get(key).([]any)
-	if single := f.getString(key); !isList && single != "" {
+	if single := f.GetString(key); !isList && single != "" {
 		list = []any{single}
 	}
 	if !slices.Contains(list, any(item)) {
-		f.setValue(key, append(slices.Clone(list), item))
+		f.SetValue(key, append(slices.Clone(list), item))
 	}
 }
 
-// setURL also moves the listeners to the URL's port, unless the operator has chosen others.
-func (f *configFile) setURL(u *url.URL) {
+// SetURL also moves the listeners to the URL's port, unless the operator has chosen others.
+func (f *File) SetURL(u *url.URL) {
 	before, port := "443", cmp.Or(u.Port(), "443")
-	if earlier, err := url.Parse(f.getString("server.url")); err == nil {
+	if earlier, err := url.Parse(f.GetString("server.url")); err == nil {
 		before = cmp.Or(earlier.Port(), before)
 	}
-	f.setValue("server.url", u.String())
+	f.SetValue("server.url", u.String())
 	for key, prefix := range map[string]string{"server.listen": ":", "media.port": ""} {
 		if value := f.Get(key); value == nil || fmt.Sprint(value) == prefix+before {
-			f.setText(key, prefix+port)
+			f.SetText(key, prefix+port)
 		}
 	}
 }
 
-// readReport validates the text with the environment, as if it were the named file.
-func (f *configFile) readReport(name string) (*config.Report, error) {
+// ReadReport validates the text with the environment, as if it were the named file.
+func (f *File) ReadReport(name string) (*config.Report, error) {
 	staged, err := os.CreateTemp("", "sotto-setup-")
 	if err != nil {
 		return nil, err
 	}
 	defer os.Remove(staged.Name())
 	_, err = staged.Write(f.Bytes())
-	if err := errors.Join(f.err, err, staged.Close()); err != nil {
+	if err := errors.Join(f.Err, err, staged.Close()); err != nil {
 		return nil, err
 	}
 	report, err := config.Read(staged.Name(), systemd.AddEnvironment(name, os.Environ()))
@@ -98,6 +103,7 @@ func (f *configFile) readReport(name string) (*config.Report, error) {
 		return nil, err
 	}
 	report.File = name
+	f.edition.Restrict(report)
 	for i := range report.Problems {
 		report.Problems[i].Line = 0 // the operator cannot see this text
 	}

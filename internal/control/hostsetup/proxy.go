@@ -1,4 +1,4 @@
-package setup
+package hostsetup
 
 import (
 	"cmp"
@@ -70,51 +70,51 @@ func isPortTaken(addr string) bool {
 	return errors.Is(doctor.Here{}.ListenTCP(addr), syscall.EADDRINUSE)
 }
 
-func (p *plan) getPublicPort() string {
-	if u, err := url.Parse(p.appliance.Server.URL); err == nil && u.Port() != "" {
+// GetPublicPort returns the port of server.url.
+func (s Server) GetPublicPort() string {
+	if u, err := url.Parse(s.Config.Server.URL); err == nil && u.Port() != "" {
 		return u.Port()
 	}
 	return "443"
 }
 
-// isPublicPortTaken reports whether Sotto would listen on the port of its URL, and another program does.
-func (p *plan) isPublicPortTaken() bool {
-	_, running := dirlock.ReadInstance(p.dataDir)
-	listen := p.appliance.Server.Listen
-	return !running && strings.HasSuffix(listen, ":"+p.getPublicPort()) && isPortTaken(listen)
+// IsPublicPortTaken reports whether Sotto would listen on the port of its URL, and another program does.
+func (s Server) IsPublicPortTaken() bool {
+	_, running := dirlock.ReadInstance(s.DataDir)
+	listen := s.Config.Server.Listen
+	return !running && strings.HasSuffix(listen, ":"+s.GetPublicPort()) && isPortTaken(listen)
 }
 
-// offerProxy leaves the public port to a web server on this machine, if the operator wants that.
-func (p *plan) offerProxy(ask *prompter, file *configFile) error {
-	public := p.getPublicPort()
-	if !p.BehindProxy && p.isPublicPortTaken() {
-		ask.explain("Another program uses TCP port " + public + ". If it is a web server such as nginx or Caddy, it can pass requests to Sotto.")
-		p.BehindProxy = *ask.askYesNo("Run Sotto behind that web server?")
-	}
-	if !p.BehindProxy {
-		return ask.err
-	}
-	listen, _ := netip.ParseAddrPort(p.appliance.Server.Listen)
-	if !listen.Addr().IsLoopback() {
-		if p.Set["server.listen"] != "" {
-			return errors.New("--behind-proxy needs a loopback address in server.listen, such as 127.0.0.1:8443")
-		}
-		listen = p.findLoopbackAddress()
-		file.setValue("server.listen", listen.String())
-	}
-	file.addItem("server.trusted_proxies", listen.Addr().String())
-	if strconv.Itoa(p.appliance.Media.Port) == public && p.Set["media.port"] == "" { // the web server may want it for HTTP/3
-		file.setText("media.port", strconv.Itoa(int(listen.Port())))
-	}
-	return p.validateConfig(file)
-}
-
-func (p *plan) findLoopbackAddress() netip.AddrPort {
-	_, admin, _ := net.SplitHostPort(p.appliance.Server.AdminListen) // it has been validated
+func (s Server) findLoopbackAddress() netip.AddrPort {
+	_, admin, _ := net.SplitHostPort(s.Config.Server.AdminListen) // it has been validated
 	for port := 8443; ; port++ {
 		addr, text := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), uint16(port)), strconv.Itoa(port)
-		if text != admin && text != p.getPublicPort() && !isPortTaken(addr.String()) {
+		if text != admin && text != s.GetPublicPort() && !isPortTaken(addr.String()) {
 			return addr
 		}
+	}
+}
+
+// MoveBehindProxy leaves the public port to a web server on this machine. set has the operator's --set flags.
+func (s Server) MoveBehindProxy(file *File, set map[string]string) error {
+	listen, _ := netip.ParseAddrPort(s.Config.Server.Listen)
+	if !listen.Addr().IsLoopback() {
+		if set["server.listen"] != "" {
+			return errors.New("--behind-proxy needs a loopback address in server.listen, such as 127.0.0.1:8443")
+		}
+		listen = s.findLoopbackAddress()
+		file.SetValue("server.listen", listen.String())
+	}
+	file.AddItem("server.trusted_proxies", listen.Addr().String())
+	if strconv.Itoa(s.Config.Media.Port) == s.GetPublicPort() && set["media.port"] == "" { // the web server may want it for HTTP/3
+		file.SetText("media.port", strconv.Itoa(int(listen.Port())))
+	}
+	return nil
+}
+
+// PrintProxyRecipes prints the web server's configuration, if there is one in front.
+func (s Server) PrintProxyRecipes() {
+	if public, err := ParseHost(s.Config.Server.URL); err == nil && s.BehindProxy {
+		fmt.Fprint(s.Out, formatProxyRecipes(public, s.Config.Server.Listen))
 	}
 }

@@ -1,0 +1,40 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
+)
+
+// RestoreUnit restores one file for a server that is a single systemd unit. If that is running, it is stopped
+// only once the backup has been verified, and started again whatever the result.
+func RestoreUnit(ctx context.Context, c RestoreConfig, target Target, unit systemd.Service, out io.Writer) error {
+	// After a failed start, systemd keeps retrying, and each attempt takes the directory.
+	state := systemd.ReadProperty(ctx, unit.Unit(), "ActiveState")
+	switch {
+	case state != "active" && state != "activating":
+		return Restore(ctx, c, []Target{target}, out)
+	case state == "active" && store.Remote(target.Store.Database):
+		return fmt.Errorf("restore: a PostgreSQL database must be empty: run `systemctl stop %s` on every node, recreate the database, and repeat this command", unit)
+	case !c.Force:
+		return fmt.Errorf("restore: %s is running; --force stops it, replaces its data, and starts it again", unit.Unit())
+	}
+	check := c
+	check.Verify = true
+	if err := Restore(ctx, check, []Target{target}, out); err != nil {
+		return err
+	}
+	err := systemd.Control(ctx, "stop", unit.Unit())
+	if err == nil {
+		err = Restore(ctx, c, []Target{target}, out)
+	}
+	if failure := unit.Restart(context.WithoutCancel(ctx)); failure != nil {
+		return errors.Join(err, failure)
+	}
+	fmt.Fprintln(out, unit.Unit(), "is running again")
+	return err
+}

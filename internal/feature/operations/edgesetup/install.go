@@ -1,0 +1,66 @@
+package edgesetup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/control/hostsetup"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
+)
+
+// install starts the server with the plan, or restores what ran before.
+func (p *plan) install(ctx context.Context) error {
+	wasGranted, err := unit.GrantsKernelForwarding(ctx)
+	if err != nil {
+		return err
+	}
+	if err := p.start(ctx, wasGranted); err != nil {
+		return errors.Join(err, p.rollBack(context.WithoutCancel(ctx), wasGranted))
+	}
+	return systemd.Control(ctx, "enable", unit.Unit())
+}
+
+func (p *plan) changesForwarding(wasGranted bool) bool {
+	return p.KernelForwarding != nil && *p.KernelForwarding != wasGranted
+}
+
+func (p *plan) start(ctx context.Context, wasGranted bool) error {
+	if err := hostsetup.ConfigureForwarding(ctx, unit, p.KernelForwarding, p.Stderr); err != nil {
+		return err
+	}
+	hasRaisedLimits := p.raiseBufferLimits()
+	if p.running != nil && !hasRaisedLimits && !p.changesForwarding(wasGranted) && bytes.Equal(p.previous, p.file.Bytes()) &&
+		!dirlock.IsEditedSinceStart(p.server.DataDir, systemd.ConfigFile) {
+		p.report("Server", "keeps running, because nothing has changed")
+		return systemd.Control(ctx, "reload", unit.Unit()) // retries ACME
+	}
+	if err := systemd.WriteConfig(systemd.ConfigFile, p.file.Bytes()); err != nil {
+		return err
+	}
+	if err := unit.Restart(ctx); err != nil {
+		return err
+	}
+	p.report("Server", "running with %s", systemd.ConfigFile)
+	return nil
+}
+
+func (p *plan) rollBack(ctx context.Context, wasGranted bool) error {
+	err := systemd.Control(ctx, "stop", unit.Unit())
+	if p.changesForwarding(wasGranted) {
+		err = errors.Join(err, unit.SetKernelForwarding(ctx, wasGranted))
+	}
+	if !p.file.Exists {
+		err = errors.Join(err, os.RemoveAll(systemd.ConfigFile))
+	} else if err = errors.Join(err, systemd.WriteConfig(systemd.ConfigFile, p.previous)); p.running != nil {
+		err = errors.Join(err, unit.Restart(ctx))
+	}
+	if err != nil {
+		return fmt.Errorf("restore the previous state: %w", err)
+	}
+	p.report("Server", "the changes were undone")
+	return nil
+}

@@ -1,0 +1,49 @@
+package editiontest
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"filippo.io/age"
+
+	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+)
+
+func TestBackupsOpenOnlyInTheSameOrALargerProgram(t *testing.T) {
+	t.Parallel()
+	key := "--key-file=" + lab.WriteFile(t, "key", must.Get(age.GenerateX25519Identity())(t).String())
+	edge, full := lab.Program(t, "sotto-edge"), lab.Binary(t)
+	succeed := func(program string, args ...string) {
+		t.Helper()
+		if code, _, stderr := lab.RunCommand(t, nil, exec.Command(program, args...)); code != 0 {
+			t.Fatalf("%s %q: %s", program, args, stderr)
+		}
+	}
+	a, file := startEdge(t, lab.Config{}), filepath.Join(t.TempDir(), "edge.age")
+	a.ExpectCtl(t, 0, "", "admin-tokens", "create", "nightly", "--role", "viewer")
+	succeed(edge, "backup", "--config", a.ConfigFile, "--output", file, key)
+	expectRefusal(t, "sotto-edge", []string{"restore", "--config", a.ConfigFile, "--from", file, key, "--force"}, "already serves")
+	for _, program := range []string{edge, full} {
+		n := lab.Start(t, lab.Config{Manual: true, Binary: program, TOML: withoutEBPF}).Nodes[0]
+		succeed(program, "restore", "--config", n.ConfigFile, "--from", file, key)
+		must.Succeed(t, n.Start(must.Context(t)))
+		if tokens := must.Get(n.Ctl(must.Context(t), "admin-tokens", "list"))(t); !strings.Contains(tokens, "nightly") {
+			t.Errorf("%s has restored these tokens:\n%s", program, tokens)
+		}
+	}
+
+	a, file = appliancelab.Start(t, lab.Config{TOML: withoutEBPF}), filepath.Join(t.TempDir(), "core.age")
+	succeed(full, "backup", "--config", a.ConfigFile, "--output", file, key)
+	must.Succeed(t, a.Stop())
+	for _, args := range [][]string{
+		{"backup", "--data", a.DataDir, "--output", file + "2"},
+		{"restore", "--data", a.DataDir, "--from", file, "--force"},
+		{"restore", "--data", t.TempDir(), "--from", file},
+	} {
+		expectRefusal(t, "sotto-edge", append(args, key), "use the program sotto,")
+	}
+}
