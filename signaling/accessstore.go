@@ -59,7 +59,10 @@ func (s *accessStore) load(ctx context.Context, room string) (a accessRecord, er
 	unsaved, isUnsaved := s.unsaved[room]
 	a.links = s.links[room]
 	s.mu.Unlock()
-	if c, ok := s.svc.cfg.getRoomCopy().Get(room); ok {
+	if read := findRead(ctx, room); read != nil && !isUnsaved { // it may have been saved after the read
+		unsaved, isUnsaved = read.unsaved, read.isUnsaved
+	}
+	if c, ok := s.svc.cfg.findRooms().findRecord(ctx, room); ok {
 		a = accessRecord{c.Links, getRecordMeeting(c)}
 	} else if db := s.findDatabase(); db != nil {
 		if err := db.View(ctx, func(tx *store.Tx) (err error) {

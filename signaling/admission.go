@@ -71,6 +71,7 @@ func (s *Service) open(ctx context.Context, id string) (*room, *wire.Error) {
 	if refusal != nil {
 		return nil, refusal
 	}
+	ctx = s.readAhead(ctx, &r.admission.owner)
 	if err := r.admission.loadPolicy(ctx); err != nil {
 		s.exit(r)
 		return nil, s.public(err, "load the admission policy")
@@ -95,7 +96,7 @@ func (s *Service) open(ctx context.Context, id string) (*room, *wire.Error) {
 		s.exit(r)
 		return nil, s.public(err, "load the admission policy")
 	}
-	if refusal := (roomMinimum{room: r}).enforcePolicy(ctx); refusal != nil {
+	if refusal := (roomMinimum{room: r}).enforcePolicy(dropRead(ctx)); refusal != nil {
 		s.exit(r)
 		return nil, refusal
 	}

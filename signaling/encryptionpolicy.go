@@ -98,7 +98,7 @@ var (
 
 // EncryptionPolicy implements EncryptionPolicies.
 func (r *Rooms) EncryptionPolicy(ctx context.Context, room string) (EncryptionPolicy, error) {
-	if c, ok := r.getCopy().Get(room); ok {
+	if c, ok := r.findRecord(ctx, room); ok {
 		return getRecordPolicy(c), nil
 	}
 	if r.db == nil {

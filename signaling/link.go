@@ -11,6 +11,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/signaling/entrynode"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -29,6 +30,8 @@ type Link struct {
 	knockID  string
 	encrypts bool // its latest join declared end-to-end encryption
 	strikes  *rate.Limiter
+
+	entryNode string // that has proxied the connection, or empty; constant once it has a session
 
 	known bool // it has joined or knocked; guarded by the Service's lock
 
@@ -126,6 +129,7 @@ func (l *Link) dispatch(ctx context.Context, f wire.Frame) *wire.Error {
 		l.session.handle(l, f)
 		return nil
 	}
+	l.entryNode = entrynode.FromContext(ctx)
 	var err *wire.Error
 	switch r := f.Request.(type) {
 	case *wire.Join:

@@ -146,6 +146,10 @@ func (m *roomMerge) refresh(ctx context.Context) error {
 	if rooms == nil || rooms.IsCutOff() {
 		return nil
 	}
+	if read := findRead(ctx, r.id); read != nil && !rooms.HasChanges(r.id) {
+		return m.apply(dropRead(ctx), read.record)
+	}
+	ctx = dropRead(ctx)
 	var records map[string]roomcopy.Record
 	err := refuseOutage(rooms.MergeFirst(ctx, r.id))
 	if err == nil {

@@ -64,7 +64,7 @@ func readOrigin(tx *store.Tx, room string) (o roomOrigin, err error) {
 
 // loadOrigin returns the origin of a room; the zero value if none is stored.
 func (r *Rooms) loadOrigin(ctx context.Context, room string) (o roomOrigin, err error) {
-	if c, ok := r.getCopy().Get(room); ok {
+	if c, ok := r.findRecord(ctx, room); ok {
 		return getRecordOrigin(c), nil
 	}
 	if r == nil {
@@ -75,7 +75,7 @@ func (r *Rooms) loadOrigin(ctx context.Context, room string) (o roomOrigin, err 
 		defer r.mu.Unlock()
 		return r.origins[room], nil
 	}
-	if err := r.db.View(ctx, func(tx *store.Tx) (err error) {
+	if err := r.db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
 		o, err = readOrigin(tx, room)
 		return err
 	}); err != nil {
@@ -86,7 +86,7 @@ func (r *Rooms) loadOrigin(ctx context.Context, room string) (o roomOrigin, err 
 
 // hasOrigin reports whether an origin is stored. That of a room from a cut-off site may be empty.
 func (r *Rooms) hasOrigin(ctx context.Context, room string) (bool, error) {
-	if c, ok := r.getCopy().Get(room); ok {
+	if c, ok := r.findRecord(ctx, room); ok {
 		return c.HasOrigin, nil
 	}
 	if r.db == nil {

@@ -57,6 +57,9 @@ func (o *ownerRules) refresh(ctx context.Context) *wire.Error {
 		defer cancel()
 	}
 	began, revision := time.Now(), o.readRevision()
+	if read := findRead(ctx, r.id); read != nil {
+		began, revision = read.began, read.revision
+	}
 	current, err := owners.load(ctx, r.id)
 	if err != nil && !known {
 		return r.svc.public(err, "read the room's owner")

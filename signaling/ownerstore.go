@@ -88,7 +88,10 @@ type ownerStore struct{ svc *Service }
 
 // read returns the ownership without the members.
 func (s ownerStore) read(ctx context.Context, room string) (o ownership, err error) {
-	if c, ok := s.svc.cfg.getRoomCopy().Get(room); ok {
+	if read := findRead(ctx, room); read != nil && read.record.Scheduled && read.record.Space == "" {
+		ctx = dropRead(ctx) // it lacks the announcements of spaces
+	}
+	if c, ok := s.svc.cfg.findRooms().findRecord(ctx, room); ok {
 		if c.Closure == reasonCanceled {
 			c.Closure = ""
 		}
@@ -99,7 +102,7 @@ func (s ownerStore) read(ctx context.Context, room string) (o ownership, err err
 		return o, nil
 	}
 	var announcedIn string
-	if err := db.View(ctx, func(tx *store.Tx) (err error) {
+	if err := db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
 		if err = tx.One(selectOwnership, []any{room}, &o.account, &o.space, &o.closure); err == nil && o.space == "" && spaces != nil {
 			announcedIn, err = spaces.FindAnnouncement(tx, room)
 		}

@@ -26,6 +26,7 @@ var Domain = store.NewDomain("signaling", migrations)
 
 var (
 	closeRoom  = Domain.Query(`INSERT INTO closed_room (room, closed) VALUES (?, ?) ON CONFLICT (room) DO NOTHING`)
+	insertRoom = Domain.Query(`INSERT INTO room_origin (room, guarded, organization) VALUES (?, 0, '') ON CONFLICT (room) DO NOTHING`)
 	roomClosed = Domain.Query(`SELECT reason FROM closed_room WHERE room = ?`)
 	getDoor    = Domain.Query(`SELECT lobby, locked, barred, colleagues, history FROM door WHERE room = ?`)
 	setDoor    = Domain.Query(`INSERT INTO door (room, lobby, locked, barred, colleagues, history) VALUES (?, ?, ?, ?, ?, ?)
@@ -39,6 +40,8 @@ type Rooms struct {
 	db   *roomStore // nil: in memory only
 	env  RoomEnvironment
 	copy atomic.Pointer[roomcopy.Copy] // answers in place of db while the site is cut off
+	// storesAll gives every new room a row. A site cannot tell a room without one from a room that it has missed.
+	storesAll atomic.Bool
 
 	ignoresGuarded bool   // see IgnoreGuardedDefault
 	organization   string // see SetAccountRules
@@ -111,14 +114,21 @@ func refuseOutage(err error) error {
 }
 
 // Create implements Directory.
-func (r *Rooms) Create(context.Context) (string, error) {
+func (r *Rooms) Create(ctx context.Context) (string, error) {
 	if room, ok := r.getCopy().Create(r.ids.NewMarked); ok { // marked, because the other side lacks its policies
 		return room, nil
 	}
 	if err := r.checkCreation(); err != nil {
 		return "", err
 	}
-	return r.ids.New(), nil
+	room := r.ids.New()
+	if !r.storesAll.Load() {
+		return room, nil
+	}
+	return room, r.db.Update(ctx, func(tx *store.Tx) error {
+		_, err := tx.Exec(insertRoom, room)
+		return err
+	})
 }
 
 func (r *Rooms) checkCreation() error {
@@ -137,6 +147,7 @@ func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
 	if !ok {
 		return "", errRoomNotFound
 	}
+	ctx = r.addRead(ctx, roomRead{room: proper})
 	closed, reason, err := r.readClosure(ctx, proper)
 	if err == nil {
 		err = r.checkOriginStored(ctx, proper)
@@ -154,7 +165,7 @@ func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
 }
 
 func (r *Rooms) readClosure(ctx context.Context, room string) (closed bool, reason string, err error) {
-	if c, ok := r.getCopy().Get(room); ok {
+	if c, ok := r.findRecord(ctx, room); ok {
 		return c.Closure != "", c.Closure, nil
 	}
 	if r.db == nil {
@@ -198,7 +209,7 @@ func (r *Rooms) Close(ctx context.Context, room string) error {
 
 // Door implements Directory.
 func (r *Rooms) Door(ctx context.Context, room string) (Door, error) {
-	if c, ok := r.getCopy().Get(room); ok {
+	if c, ok := r.findRecord(ctx, room); ok {
 		return getRecordDoor(c), nil
 	}
 	if r.db == nil {

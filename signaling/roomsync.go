@@ -36,7 +36,7 @@ var (
 	selectRecords = Domain.Query(`WITH r (room) AS (VALUES (CAST(? AS TEXT))` + strings.Repeat(`, (?)`, roomsPerRead-1) + `)` + recordColumns + ` WHERE r.room <> ''`)
 	// Beyond the limit, the rooms without an address go first, from the least recently used.
 	selectAllRecords = Domain.Query(`WITH r (room) AS (SELECT room FROM room_access UNION SELECT room FROM room_origin UNION SELECT room FROM door
-		UNION SELECT room FROM room_encryption UNION SELECT room FROM room_code UNION SELECT room FROM scheduled_meeting)` + recordColumns + `
+		UNION SELECT room FROM room_encryption UNION SELECT room FROM room_code UNION SELECT room FROM scheduled_meeting UNION SELECT room FROM closed_room)` + recordColumns + `
 		ORDER BY c.room IS NOT NULL, k.room IS NULL AND p.room IS NULL, COALESCE(a.ends_ms, 0) DESC LIMIT 50000`)
 
 	mergeOwnership = Domain.Query(`INSERT INTO room_access (room, owner, space, unlisted) VALUES (?, ?, ?, ?)
@@ -56,7 +56,9 @@ type roomSync struct {
 // attachCopy lets the rooms outlast a cut of the site, if the cluster supports that.
 func attachCopy(s *Service, c Cluster) {
 	if keeper, ok := c.(roomcopy.Keeper); ok && s.access.findDatabase() != nil {
-		s.cfg.findRooms().copy.Store(keeper.OpenRoomCopy(roomSync{s, s.access.findDatabase().Monitor, map[string]bool{}}))
+		rooms, db := s.cfg.findRooms(), roomSync{s, s.access.findDatabase().Monitor, map[string]bool{}}
+		rooms.copy.Store(keeper.OpenRoomCopy(db, db.listEntryNodes))
+		rooms.storesAll.Store(true)
 	}
 }
 
@@ -99,7 +101,7 @@ func readRecords(tx *store.Tx, rooms []string) (map[string]roomcopy.Record, erro
 
 // ReadRooms implements roomcopy.Database.
 func (s roomSync) ReadRooms(ctx context.Context, rooms []string) (result roomcopy.Snapshot, err error) {
-	if err := s.db.View(ctx, func(tx *store.Tx) (err error) {
+	if err := s.db.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
 		result.Rooms, err = readRecords(tx, rooms)
 		return err
 	}); err != nil {
@@ -205,6 +207,27 @@ func (s roomSync) ApplyRooms(ctx context.Context, rooms map[string]roomcopy.Reco
 			_ = r.admission.merge.apply(ctx, stored) // repeated after the next read
 		}
 	}
+}
+
+// listEntryNodes implements the argument of roomcopy.Keeper. Connectors that only serve the participants
+// do not count.
+func (s roomSync) listEntryNodes(room string) (nodes []string) {
+	r := s.svc.room(room)
+	if r == nil {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, sess := range r.seated {
+		switch p := &sess.principal; {
+		case p.isStreamOut() || p.isCaptionsConnector():
+		case sess.link != nil:
+			nodes = append(nodes, sess.link.entryNode)
+		case sess.direct:
+			nodes = append(nodes, "")
+		}
+	}
+	return nodes
 }
 
 // EndRevokedSessions implements roomcopy.Database.

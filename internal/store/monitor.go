@@ -38,6 +38,7 @@ type Monitor struct {
 	mu        sync.Mutex
 	available context.Context // ends when an outage begins
 	interrupt context.CancelFunc
+	suspended bool
 }
 
 // NewMonitor returns a Monitor that considers the database available until Run finds otherwise, unless
@@ -114,7 +115,7 @@ func (m *Monitor) setAvailable(available bool) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
-	case available == (m.available.Err() == nil):
+	case available == (m.available.Err() == nil), available && m.suspended:
 		return false
 	case available:
 		m.available, m.interrupt = context.WithCancel(context.Background())
@@ -122,6 +123,16 @@ func (m *Monitor) setAvailable(available bool) bool {
 		m.interrupt()
 	}
 	return true
+}
+
+// SetSuspended begins an outage that no answer ends, for a link that is too poor to use. Once that is
+// undone, the next probe decides.
+func (m *Monitor) SetSuspended(suspended bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.suspended = suspended; suspended {
+		m.interrupt()
+	}
 }
 
 func (m *Monitor) period() context.Context {

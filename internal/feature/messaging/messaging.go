@@ -175,6 +175,7 @@ func Open(cfg Config) (_ *Messaging, err error) {
 	}
 	if cfg.Cluster != nil {
 		forwardEvents(m, m.hub)
+		forwardRequests(m)
 	}
 	obs.Expose(cfg.Metrics, "sotto_messaging", func() (api.Stats, error) { return m.server.Stats(), nil })
 	obs.Expose(cfg.Metrics, "sotto_messaging_events", func() (hub.Stats, error) { return m.hub.Stats(), nil })

@@ -5,14 +5,35 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/hub"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
+	"github.com/sotto-edge/sotto/internal/store"
 )
 
 const eventsPath = "/messaging/events"
+
+// forwardRequests lets a node that is far from the database pass the API's requests on. It keeps those that
+// use its own hub, SIP gateway, content process or path to the bucket.
+func forwardRequests(m *Messaging) {
+	m.cfg.Cluster.AddForwardedRequests("messaging", member.ForwardedRequests{
+		Matches: func(r *http.Request) bool {
+			path, isAPI := strings.CutPrefix(r.URL.Path, wire.BasePath+"/")
+			segments := strings.Split(path, "/")
+			return isAPI && r.Method != http.MethodOptions && !slices.Contains([]string{"events", "phone", "services"}, segments[0]) && !slices.Contains(segments, "files")
+		},
+		Refuse: func(w http.ResponseWriter) {
+			w.Header().Set("Access-Control-Allow-Origin", "*")
+			m.server.WriteError(w, store.ErrUnavailable)
+		},
+	})
+}
 
 // forwardEvents connects the hub to those of the other nodes.
 func forwardEvents(m *Messaging, events *hub.Hub) {

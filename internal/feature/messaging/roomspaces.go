@@ -65,7 +65,8 @@ func (s *roomSpaces) ListMembers(ctx context.Context, space string) (ownerlink.M
 		isLocal, isCurrent bool
 		roster             []wire.Member
 	)
-	err := s.database.View(ctx, func(tx *store.Tx) (err error) {
+	// A roster that is newer than its version is only read again.
+	err := s.database.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) (err error) {
 		if version, isLocal, err = spaces.ReadEpoch(tx, space); err == nil && !isLocal && s.peers != nil {
 			version, err = federation.ReadLastNotice(tx, space)
 		}

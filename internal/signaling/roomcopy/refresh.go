@@ -151,6 +151,36 @@ func (c *Copy) HasChanges(room string) bool {
 	return e != nil && e.isChanged()
 }
 
+// HasRuleChanges is HasChanges without those of the room's code, which admit nobody.
+func (c *Copy) HasRuleChanges(room string) bool {
+	if c == nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.entries[room] == nil {
+		return false
+	}
+	e := *c.entries[room]
+	e.Record.Code, e.Record.CodeExpires = e.Base.Code, e.Base.CodeExpires
+	return e.isChanged()
+}
+
+// HasAnyChanges reports whether HasChanges is true for some room.
+func (c *Copy) HasAnyChanges() bool {
+	if c == nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.entries {
+		if e.isChanged() {
+			return true
+		}
+	}
+	return false
+}
+
 // MergeFirst stores the site's changes of one room now, if there are any.
 func (c *Copy) MergeFirst(ctx context.Context, room string) error {
 	if !c.HasChanges(room) {

@@ -85,8 +85,9 @@ type Database interface {
 
 // Keeper is a signaling.Cluster that keeps a Copy.
 type Keeper interface {
-	// OpenRoomCopy may return nil.
-	OpenRoomCopy(Database) *Copy
+	// OpenRoomCopy may return nil. listEntryNodes returns, for each connected participant of a room's meeting
+	// on this node, the node that has proxied the connection, or "".
+	OpenRoomCopy(db Database, listEntryNodes func(room string) []string) *Copy
 }
 
 // Config configures [New].

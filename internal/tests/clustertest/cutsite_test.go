@@ -20,19 +20,51 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
+// siteRTT is the round-trip time between the center, which has the database, and the branch.
+const siteRTT = 100 * time.Millisecond
+
 // startCenterAndBranch starts two nodes at the center, and a branch with further settings.
 func startCenterAndBranch(t *testing.T, branchNodes int, settings string) (cluster *lab.Lab, center *lab.Node, branch []*lab.Node) {
 	suite.Require(t, suite.Cluster)
+	cluster, _ = startSites(t, lab.Config{Nodes: 2 + branchNodes}, settings)
+	return cluster, cluster.Nodes[0], cluster.Nodes[2:]
+}
+
+// startSites puts all but the first two nodes at the branch, and returns once those forward their requests.
+func startSites(t *testing.T, cfg lab.Config, settings string) (*lab.Lab, *lab.WAN) {
 	needNamespaces(t)
-	cfg := lab.Config{Nodes: 2 + branchNodes, TOML: "media.loudest = 5", Node: map[int]lab.NodeConfig{}}
+	cfg.TOML, cfg.Node = "media.loudest = 5\ncluster.max_rtt_ms = 150", map[int]lab.NodeConfig{}
 	for i := range cfg.Nodes {
 		if cfg.Node[i] = (lab.NodeConfig{TOML: "[cluster]\nregion = 'center'"}); i >= 2 {
 			cfg.Node[i] = lab.NodeConfig{TOML: "[cluster]\nregion = 'branch'\n" + settings}
 		}
 	}
-	cluster = startCluster(t, cfg)
+	cluster := startCluster(t, cfg)
+	link := cluster.DelaySite(t, siteRTT, cluster.Nodes[2:]...)
+	<-time.After(12 * time.Second) // until the nodes have forgotten the latency without the link
+	for _, n := range cluster.Nodes[2:] {
+		must.WaitFor(t, "a near node for "+n.Name, func() bool {
+			log := n.Log()
+			return strings.LastIndex(log, "forwarding requests to a node") > strings.LastIndex(log, "no longer forwarding")
+		})
+	}
 	waitForDirectory(t, cluster.Nodes...)
-	return cluster, cluster.Nodes[0], cluster.Nodes[2:]
+	return cluster, link
+}
+
+// waitForCopy waits until the nodes have read all rooms again.
+func waitForCopy(t *testing.T, nodes ...*lab.Node) {
+	t.Helper()
+	since := time.Now()
+	for _, n := range nodes {
+		must.Eventually(t, func() error {
+			info, err := os.Stat(n.DataDir + "/local-copy/rooms")
+			if err == nil && info.ModTime().Sub(since) < 2*time.Second {
+				err = os.ErrNotExist
+			}
+			return err
+		})
+	}
 }
 
 // waitForHalf waits until two participants exchange audio in a meeting on one of the nodes.
@@ -147,16 +179,8 @@ func TestCutOffSiteStartsMeetings(t *testing.T) {
 			return nil
 		})
 	}
-	known, createdAt := create(center), time.Now()
-	for _, n := range branch {
-		must.Eventually(t, func() error {
-			info, err := os.Stat(n.DataDir + "/local-copy/rooms")
-			if err == nil && info.ModTime().Sub(createdAt) < 2*time.Second {
-				err = os.ErrNotExist
-			}
-			return err
-		})
-	}
+	known := create(center)
+	waitForCopy(t, branch...)
 	must.Succeed(t, cluster.CutSite(branch...))
 	for _, n := range branch {
 		waitForReadiness(t, n, http.StatusOK, "database")

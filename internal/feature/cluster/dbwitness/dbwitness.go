@@ -18,6 +18,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
@@ -41,7 +42,10 @@ const (
 	sweepInterval    = 30 * time.Second
 )
 
-var errUnavailable = errors.New("dbwitness: the database is unavailable")
+var (
+	errUnavailable = errors.New("dbwitness: the database is unavailable")
+	errSuspended   = errors.New("dbwitness: the link to the database is suspended")
+)
 
 // Handler is the replication of this node. replica.DatabaseHandler documents the methods.
 type Handler interface {
@@ -64,9 +68,10 @@ type Config struct {
 
 // Witness is one node's access to the database witness. It is safe for concurrent use.
 type Witness struct {
-	cfg        Config
-	queued     chan struct{}
-	heartbeats chan *heartbeatCall
+	cfg         Config
+	queued      chan struct{}
+	heartbeats  chan *heartbeatCall
+	isSuspended atomic.Bool
 
 	mu      sync.Mutex
 	nodes   map[node.ID]report // running nodes; nil while the database is unavailable
@@ -74,6 +79,9 @@ type Witness struct {
 	epoch   uint64
 	calls   map[string][]*call // by statement
 	relayed map[envelope]*relayedRequest
+
+	latencies []time.Duration // of the last reports; not empty while nodes is set
+	stalledAt time.Time
 }
 
 // New returns a Witness, which is unavailable until Run has connected.
@@ -88,6 +96,8 @@ func New(cfg Config) *Witness {
 func (w *Witness) Run(ctx context.Context, h Handler) error {
 	backoff := run.Backoff{Shortest: pollInterval, Longest: reportInterval}
 	for first := true; w.cfg.Database != "" && w.cfg.Deferral.Wait(ctx) && ctx.Err() == nil; first = false {
+		for w.isSuspended.Load() && run.Sleep(ctx, pollInterval) {
+		}
 		c, err := connect(ctx, w.cfg.Database)
 		if err == nil {
 			err = w.serveConnection(ctx, c, h)
@@ -131,6 +141,9 @@ func (w *Witness) serveConnection(ctx context.Context, c *connection, h Handler)
 			err = w.sweepRows(ctx, c, h)
 		case <-ctx.Done():
 			err = ctx.Err()
+		}
+		if w.isSuspended.Load() {
+			return errSuspended
 		}
 	}
 	return err

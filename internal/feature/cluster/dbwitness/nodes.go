@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"net/netip"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 )
@@ -49,6 +50,7 @@ func (w *Witness) exchangeReports(ctx context.Context, c *connection, h Handler,
 		statement, args = writeReportAndHeartbeat, append(args, call.beat)
 	}
 	var beats map[node.ID]int64
+	began := time.Now()
 	if err := c.query(ctx, statement, args, []any{&id, &address, &r.peers, &r.hostsDatabase, &server, &beats}, func() {
 		if call != nil {
 			maps.Copy(call.beats, beats)
@@ -60,7 +62,7 @@ func (w *Witness) exchangeReports(ctx context.Context, c *connection, h Handler,
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.nodes == nil && w.epoch > 0 {
+	if w.recordLatency(time.Since(began)); w.nodes == nil && w.epoch > 0 {
 		w.cfg.Log.Info("database witness available again")
 	}
 	if w.nodes = nodes; server != w.server {

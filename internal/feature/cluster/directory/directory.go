@@ -10,7 +10,8 @@
 //   - A room is placed again only if its owner has disconnected and has also stopped writing its
 //     heartbeat to the database. A broken link alone never starts a second meeting, except at
 //     a site that it cuts off from the database too.
-//   - If two connected nodes own different instances of a room, the lower instance is abandoned.
+//   - If two connected nodes own different instances of a room, the lower instance is abandoned,
+//     unless only that one has a connected participant.
 package directory
 
 import (
@@ -96,6 +97,12 @@ type Config struct {
 	FindRegion func(ctx context.Context, room string) (string, error)
 	// PlaceAtSite chooses the node of a new meeting while the site is cut off. A node with a region needs it.
 	PlaceAtSite func(room string, members []node.Info) (node.ID, error)
+	// IsAutonomous makes the loss of the database alone a cut.
+	IsAutonomous bool
+	// FindDelegate returns a function that calls Assign on a node that is nearer to the database, or nil.
+	FindDelegate func() func(context.Context, Assignment) (AssignmentResult, error)
+	// IsAttended reports whether a meeting of this node has a connected participant.
+	IsAttended func(room string) bool
 	// MustMerge reports whether this node has changes of a room that the database lacks. Its meeting there
 	// then yields to no other.
 	MustMerge func(room string) bool
@@ -153,6 +160,7 @@ func (d *Directory) Run(ctx context.Context) error {
 	tasks.Go(func() { d.followMembers(ctx) })
 	tasks.Go(func() { d.rows.writeChanges(ctx) })
 	tasks.Go(func() { repeat(ctx, heartbeatInterval, d.reconcile) })
+	tasks.Go(func() { repeat(ctx, attendanceInterval, d.announceAttendance) })
 	tasks.Go(func() { repeat(ctx, sweepInterval, d.sweepRows) })
 	tasks.Wait()
 	return nil
@@ -188,15 +196,15 @@ func (d *Directory) Update(o Ownership, owned bool) {
 	}
 }
 
-// resolveConflict abandons this node's meeting in a room that has a newer one elsewhere. If the
-// local meeting is the newer one, the row is rewritten to name it.
+// resolveConflict abandons this node's meeting in a room that has one with precedence elsewhere. If the
+// local meeting prevails, the row is rewritten to name it.
 func (d *Directory) resolveConflict(room string) {
 	switch own, lost, ok := d.table.findConflict(room); {
 	case lost && d.cfg.MustMerge != nil && d.cfg.MustMerge(room): // the other meeting must see its rules first
 		d.contested.push(own)
 	case lost:
 		d.conflicts.Add(1)
-		d.cfg.Log.Warn("abandoning a meeting: another node runs a newer one in the room", "room", room)
+		d.cfg.Log.Warn("abandoning a meeting: another node runs one with precedence in the room", "room", room)
 		d.cfg.Meetings.Abandon(room)
 	case ok:
 		d.rows.changes.push(own)
@@ -221,8 +229,8 @@ func (d *Directory) Locate(ctx context.Context, room string) (node.ID, error) {
 // Find returns the owner of a room, or ErrNoMeeting.
 func (d *Directory) Find(ctx context.Context, room string) (node.ID, error) {
 	return d.resolve(ctx, room, func() (owner node.ID, err error) {
-		err = d.cfg.Database.View(ctx, func(tx *store.Tx) error {
-			owner, err = d.readOwner(tx, room)
+		err = d.cfg.Database.View(store.WithoutSnapshot(ctx), func(tx *store.Tx) error {
+			owner, err = d.readOwner(tx, room, d.self)
 			return err
 		})
 		if errors.Is(err, store.ErrUnavailable) && (d.connectedToAll() || d.IsCutOff()) {
@@ -265,7 +273,7 @@ func (d *Directory) ConfirmVacant(tx *store.Tx, room string) (bool, error) {
 	if d.HasMeeting(room) || d.Isolated() {
 		return false, nil
 	}
-	_, err := d.readOwner(tx, room)
+	_, err := d.readOwner(tx, room, d.self)
 	if vacant := errors.Is(err, ErrNoMeeting); vacant || errors.Is(err, errPending) {
 		return vacant, nil
 	}
@@ -329,53 +337,21 @@ func (d *Directory) resolve(ctx context.Context, room string, fromDatabase func(
 	}
 }
 
-// assign returns the owner that a room's row names, or reserves the room for the result of choose.
-func (d *Directory) assign(ctx context.Context, room string, choose func() (node.ID, error)) (owner node.ID, err error) {
-	if d.IsCutOff() {
-		return d.cfg.PlaceAtSite(room, d.connectedMembers())
-	}
-	var reserved bool
-	err = d.cfg.Database.Update(ctx, func(tx *store.Tx) error {
-		reserved = false
-		owner, err = d.readOwner(tx, room)
-		switch {
-		case !errors.Is(err, ErrNoMeeting):
-			return err
-		case d.HasMeeting(room):
-			return errPending
-		case d.Isolated():
-			return ErrIsolated
-		}
-		if owner, err = choose(); err != nil {
-			return err
-		}
-		reserved = true
-		return reserveRow(tx, room, owner)
-	})
-	if err != nil {
-		return "", err
-	}
-	if reserved {
-		d.placed.Add(1)
-	}
-	return owner, nil
-}
-
-// readOwner interprets the row of a room that no node announces.
-func (d *Directory) readOwner(tx *store.Tx, room string) (node.ID, error) {
+// readOwner interprets the row of a room that no node announces, for this node or for one that has asked it.
+func (d *Directory) readOwner(tx *store.Tx, room string, asker node.ID) (node.ID, error) {
 	r, err := readRow(tx, room)
 	if err != nil {
 		return "", err
 	}
 	switch {
-	case r.node != d.self && !d.table.connected(r.node):
+	case r.node != d.self && r.node != asker && !d.table.connected(r.node):
 		if dead, err := d.liveness.confirmDead(tx, r.node); err != nil {
 			return "", err
 		} else if !dead || d.table.recentlyConnected(r.node) {
 			return "", errPending
 		}
 		return "", ErrNoMeeting
-	case r.recent() && (r.node != d.self || !r.started) && !d.table.endedRecently(room, r.instance):
+	case r.recent() && (r.node != asker || !r.started) && !d.table.endedRecently(room, r.instance):
 		return r.node, nil // its announcement is yet to come
 	case r.started && !(d.liveness.settled(d.table.connected) && d.connectedToAll()):
 		return "", errPending // a node that has yet to connect may have taken the meeting over

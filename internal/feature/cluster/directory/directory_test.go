@@ -47,6 +47,9 @@ type testNode struct {
 	sessions        atomic.Int64
 	cut, noDatabase atomic.Bool
 	running         sync.Map // room to Ownership
+
+	atBranch, attended atomic.Bool
+	delegate           atomic.Pointer[func(context.Context, Assignment) (AssignmentResult, error)]
 }
 
 func startCluster(t *testing.T, e storetest.Engine) *testCluster {
@@ -77,6 +80,13 @@ func (c *testCluster) startNode(id node.ID) *testNode {
 	c.changed.Ring()
 	n.Directory = New(Config{
 		Members: testMembers{n}, Meetings: n, Database: n, Placer: &placement.Placer{}, Dial: n.dial, Listener: n, Log: slog.New(slog.DiscardHandler),
+		IsAttended: func(string) bool { return n.attended.Load() },
+		FindDelegate: func() func(context.Context, Assignment) (AssignmentResult, error) {
+			if ask := n.delegate.Load(); ask != nil {
+				return *ask
+			}
+			return nil
+		},
 	})
 	tasks := run.NewGroup(context.Background())
 	tasks.Go("directory", n.Run)
@@ -88,7 +98,7 @@ func (c *testCluster) startNode(id node.ID) *testNode {
 type testMembers struct{ *testNode }
 
 func (m testMembers) Self() node.Info {
-	return node.Info{ID: m.id, State: node.Alive, Load: node.Load{Sessions: int(m.sessions.Load()), MaxSessions: 100}}
+	return node.Info{ID: m.id, Region: map[bool]string{true: "branch"}[m.atBranch.Load()], State: node.Alive, Load: node.Load{Sessions: int(m.sessions.Load()), MaxSessions: 100}}
 }
 
 func (m testMembers) List() (all []node.Info) {

@@ -38,10 +38,11 @@ const (
 
 // announcement is a node's statement about one of its meetings.
 type announcement struct {
-	Room       string `json:"room"`
-	Instance   uint64 `json:"instance"`
-	Generation uint64 `json:"generation"`
-	State      state  `json:"state"`
+	Room       string     `json:"room"`
+	Instance   uint64     `json:"instance"`
+	Generation uint64     `json:"generation"`
+	State      state      `json:"state"`
+	Attendance attendance `json:"attendance,omitempty"`
 }
 
 var errMalformed = errors.New("directory: malformed announcement")

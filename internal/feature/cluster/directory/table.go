@@ -1,7 +1,6 @@
 package directory
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -22,9 +21,12 @@ type claim struct {
 	expires time.Time // zero while the state is stateOwned
 }
 
-// compareClaims orders claims by precedence: the newer meeting, then its later generation.
-func compareClaims(a, b claim) int {
-	return cmp.Or(cmp.Compare(a.Instance, b.Instance), cmp.Compare(a.Generation, b.Generation))
+// outranks reports whether a claim has precedence: that of the meeting that prevails, then its later generation.
+func (c claim) outranks(other claim) bool {
+	if c.Instance == other.Instance {
+		return c.Generation > other.Generation
+	}
+	return other.yieldsTo(c.announcement)
 }
 
 type peer struct {
@@ -71,7 +73,7 @@ func (t *table) findOwner(room string) (node.ID, error) {
 	for _, c := range t.claims[room] {
 		switch {
 		case c.State == stateOwned && (c.node == t.self || t.peers[c.node].connected):
-			if best.node == "" || compareClaims(c, best) > 0 {
+			if best.node == "" || c.outranks(best) {
 				best = c
 			}
 		case c.State == stateOwned, c.State == stateMoved && time.Now().Before(c.expires):
@@ -123,6 +125,11 @@ func (t *table) put(from node.ID, a announcement) bool {
 func (t *table) applyOwn(a announcement) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	return t.publishOwn(a)
+}
+
+// publishOwn is applyOwn with the lock held.
+func (t *table) publishOwn(a announcement) bool {
 	if !t.put(t.self, a) {
 		return false
 	}
@@ -142,7 +149,7 @@ func (t *table) applyPeer(from node.ID, all []announcement) {
 }
 
 // findConflict returns this node's meeting in a room if a connected node runs another meeting
-// there, and whether that one is newer.
+// there, and whether that one prevails.
 func (t *table) findConflict(room string) (own announcement, lost, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -154,7 +161,7 @@ func (t *table) findConflict(room string) (own announcement, lost, ok bool) {
 	own = claims[i].announcement
 	for _, c := range claims {
 		if c.State == stateOwned && t.peers[c.node].connected && c.Instance != own.Instance {
-			lost, ok = lost || c.Instance > own.Instance, true
+			lost, ok = lost || own.yieldsTo(c.announcement), true
 		}
 	}
 	return own, lost, ok

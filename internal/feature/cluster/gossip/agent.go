@@ -279,7 +279,6 @@ type delegate struct {
 }
 
 func (d delegate) NodeMeta(int) []byte         { return encodeMeta(d.m.view.selfProcess()) }
-func (delegate) NotifyMsg([]byte)              {}
 func (delegate) LocalState(bool) []byte        { return nil }
 func (delegate) MergeRemoteState([]byte, bool) {}
 

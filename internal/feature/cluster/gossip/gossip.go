@@ -53,6 +53,8 @@ type Config struct {
 	// IsLinked reports whether a connection with heartbeats is open to a member, whose end the caller
 	// passes to [Members.ReportLostLink]. An idle cluster then needs few probes. It may be nil.
 	IsLinked func(node.ID) bool
+	// IsStalling reports whether this node's statements stall or fail. Nil: it has no database.
+	IsStalling func() bool
 	// MaxRTT is the longest round-trip time between nodes. A lost host is detected after about 12
 	// times as long. Default: 100 ms.
 	MaxRTT time.Duration
@@ -82,6 +84,7 @@ type Members struct {
 	news      activity // memberlist may have something to gossip
 	lostLinks activity
 	watchers  atomic.Int32 // callers of KeepProbing
+	echoes    measurements
 
 	rotation  sync.Mutex
 	malformed atomic.Uint64
@@ -106,6 +109,7 @@ func New(cfg Config) *Members {
 	self := process{Info: cfg.Self, key: cfg.Identity.KeyID(), started: time.Now().UnixMilli()}
 	self.ID, self.Incarnation, self.State = cfg.Identity.Name(), max(rand.Uint64(), 1), node.Alive
 	m := &Members{cfg: cfg, wake: make(chan struct{}, 1), logRate: rate.NewLimiter(rate.Every(10*time.Second), 5)}
+	m.echoes.series = map[uint64]*Echoes{}
 	m.view.roster, m.view.self, m.view.processes = cfg.Roster, self, map[string]*observation{}
 	m.applyRoster()
 	return m

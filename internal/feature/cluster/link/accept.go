@@ -73,7 +73,7 @@ func (e *Endpoint) startHandshake(tcp *net.TCPConn) {
 		return
 	}
 	e.handshakes[source]++
-	e.conns[tcp] = ""
+	e.conns[tcp] = pki.Peer{}
 	e.wg.Go(func() {
 		defer e.endHandshake(source)
 		if err := e.acceptLink(tcp); err != nil {
@@ -119,6 +119,9 @@ func (e *Endpoint) acceptLink(tcp *net.TCPConn) error {
 		return err
 	}
 	l, refusal, counter := e.authorizeLink(c)
+	if e.isBlocked(c.peer.Name) {
+		return io.EOF // to the peer, as to this node, the link is cut
+	}
 	e.count(counter)
 	if err := writeVerdict(c, refusal); err != nil {
 		return err

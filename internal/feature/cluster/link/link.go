@@ -17,6 +17,7 @@ import (
 	"net/http"
 	"net/netip"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -75,7 +76,8 @@ type Endpoint struct {
 	mu         sync.Mutex
 	closed     bool
 	listeners  map[string]*listener
-	conns      map[*net.TCPConn]pki.KeyID // the key is empty during the handshake and for anonymous peers
+	conns      map[*net.TCPConn]pki.Peer // empty during the handshake and for anonymous peers
+	blocked    []node.ID
 	handshakes map[netip.Addr]int
 	members    map[netip.Addr]bool // addresses at which a member has authenticated
 	stats      Stats
@@ -94,7 +96,7 @@ func New(cfg Config) *Endpoint {
 	}
 	e := &Endpoint{
 		cfg: cfg, logRate: rate.NewLimiter(rate.Every(10*time.Second), 10), done: make(chan struct{}),
-		listeners: map[string]*listener{}, conns: map[*net.TCPConn]pki.KeyID{}, handshakes: map[netip.Addr]int{},
+		listeners: map[string]*listener{}, conns: map[*net.TCPConn]pki.Peer{}, handshakes: map[netip.Addr]int{},
 		members: map[netip.Addr]bool{},
 	}
 	e.http = newHTTPLinks(e)
@@ -117,6 +119,9 @@ func (e *Endpoint) Dial(ctx context.Context, to node.ID, protocol string) (*Conn
 
 // DialAddr is like Dial for a given address. If to is empty, any member may answer.
 func (e *Endpoint) DialAddr(ctx context.Context, addr netip.AddrPort, to node.ID, protocol string) (*Conn, error) {
+	if e.isBlocked(to) {
+		return nil, fmt.Errorf("link: the link to node %s is suspended", to)
+	}
 	c, err := dialLink(ctx, addr.String(), protocol, e.cfg.Version, e.cfg.Identity.TLSCertificate(), func(state tls.ConnectionState) (pki.Peer, error) {
 		peer, err := pki.Verify(e.cfg.Identity.Authority().Certificate(), state.PeerCertificates[0], time.Now())
 		switch {
@@ -160,12 +165,30 @@ func DialPinned(ctx context.Context, addr string, pin pki.Pin, protocol string) 
 
 // DisconnectRemoved closes the links of nodes for which Config.Removed now reports true.
 func (e *Endpoint) DisconnectRemoved() {
-	for tcp, key := range e.copyConns() {
-		if key != "" && e.cfg.Removed(key) {
+	for tcp, peer := range e.copyConns() {
+		if e.isExcluded(peer) {
 			tcp.Close()
 			e.untrackConn(tcp)
 		}
 	}
+}
+
+// SetBlocked closes the links to these nodes, and refuses new ones until the next call.
+func (e *Endpoint) SetBlocked(nodes []node.ID) {
+	e.mu.Lock()
+	e.blocked = nodes
+	e.mu.Unlock()
+	e.DisconnectRemoved()
+}
+
+func (e *Endpoint) isBlocked(id node.ID) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.Contains(e.blocked, id)
+}
+
+func (e *Endpoint) isExcluded(peer pki.Peer) bool {
+	return peer.Key != "" && (e.cfg.Removed(peer.Key) || e.isBlocked(peer.Name))
 }
 
 // Stats returns the counters.
@@ -204,7 +227,7 @@ func (e *Endpoint) count(counter *uint64) {
 	*counter++
 }
 
-func (e *Endpoint) copyConns() map[*net.TCPConn]pki.KeyID {
+func (e *Endpoint) copyConns() map[*net.TCPConn]pki.Peer {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return maps.Clone(e.conns)
@@ -216,12 +239,12 @@ func (e *Endpoint) trackConn(c *Conn) bool {
 	tcp := c.NetConn().(*net.TCPConn)
 	e.mu.Lock()
 	closed := e.closed
-	e.conns[tcp] = c.peer.Key
+	e.conns[tcp] = c.peer
 	if c.peer.Key != "" {
 		e.members[remoteIP(tcp)] = true
 	}
 	e.mu.Unlock()
-	if closed || c.peer.Key != "" && e.cfg.Removed(c.peer.Key) {
+	if closed || e.isExcluded(c.peer) {
 		tcp.Close()
 		e.untrackConn(tcp)
 		return false

@@ -73,23 +73,25 @@ type Member struct {
 	// loads contribute to this node's load, in order, once per second. Append before Start.
 	loads []func(*node.Load)
 
-	dir      string // the cluster directory
-	identity *pki.Identity
-	roster   *roster.File
-	sockets  clusterSockets
-	joins    *join.Server
-	activity *activity.Log // nil on a witness-only node
-	routing  *Routing      // nil on a witness-only node
-	replicas *replication
-	rules    locationRules // zero on a witness-only node
-	witness  *dbwitness.Witness
-	deferral *store.Deferral
-	log      *slog.Logger
-	metrics  *obs.Metrics
-	renewal  *periodic.Job // of the node certificate
-	tracer   trace.Tracer  // nil: tracing is off
-	fail     func(error)   // stops the process
-	leaving  atomic.Bool   // this node has asked to be removed
+	dir       string // the cluster directory
+	identity  *pki.Identity
+	roster    *roster.File
+	sockets   clusterSockets
+	joins     *join.Server
+	activity  *activity.Log // nil on a witness-only node
+	routing   *Routing      // nil on a witness-only node
+	replicas  *replication
+	forwarder forwarder
+	lossy     lossyLink
+	rules     locationRules // zero on a witness-only node
+	witness   *dbwitness.Witness
+	deferral  *store.Deferral
+	log       *slog.Logger
+	metrics   *obs.Metrics
+	renewal   *periodic.Job // of the node certificate
+	tracer    trace.Tracer  // nil: tracing is off
+	fail      func(error)   // stops the process
+	leaving   atomic.Bool   // this node has asked to be removed
 
 	mu      sync.Mutex
 	serving *run.Group // nil while paused
@@ -128,7 +130,7 @@ func Open(cfg Config) (*Member, error) {
 	m.Members = gossip.New(gossip.Config{
 		Self:     node.Info{Version: cfg.Version, Region: settings.Region, Zone: settings.Zone, WitnessOnly: settings.WitnessOnly, Link: addr},
 		Identity: m.identity, Roster: m.roster, Links: m.Links, Socket: m.sockets.udp, FindAddress: m.witness.FindAddress,
-		IsLinked: m.isLinked, Load: m.measureLoad, Database: cfg.Database.id, MaxRTT: time.Duration(settings.MaxRTTMs) * time.Millisecond, Log: cfg.Log,
+		IsLinked: m.isLinked, IsStalling: m.witness.IsStalling, Load: m.measureLoad, Database: cfg.Database.id, MaxRTT: time.Duration(settings.MaxRTTMs) * time.Millisecond, Log: cfg.Log,
 	})
 	m.Redundancy = redundancy.NewMonitor(m.Links, m.Members.List, m.metrics)
 	m.joins = join.NewServer(join.Config{

@@ -104,6 +104,11 @@ func (p *PeerServices) ShareChannel(r *relay.Relay, service, domain string, loca
 	}
 	r.Beside(domain, func(ctx context.Context) (link.Conn, error) {
 		unavailable := fmt.Errorf("no node has a usable %s service", service)
+		if local != nil && ctx.Value(forwardedKey{}) == nil {
+			if conn := p.dialNearPeer(ctx, protocol); conn != nil {
+				return conn, nil
+			}
+		}
 		avoided := local != nil && own.isDegraded(ctx)
 		if local != nil && !avoided {
 			if conn, err := own.trackChannel(local(ctx)); err == nil {
@@ -149,13 +154,32 @@ func (p *PeerServices) ShareKMS(r *relay.Relay, domain string, local relay.Dial,
 	return own
 }
 
+// findRegion returns the region to which a service is confined, or "".
+func (p *PeerServices) findRegion(protocol string) string {
+	if find := p.regionOf[protocol]; find != nil {
+		return find()
+	}
+	return ""
+}
+
+// dialNearPeer returns a channel to the service of the node that gets this one's requests, or nil. The
+// service of a distant node would send each of its statements over the link.
+func (p *PeerServices) dialNearPeer(ctx context.Context, protocol string) link.Conn {
+	near := p.member.forwarder.findNear()
+	if near == nil {
+		return nil
+	}
+	if n, _ := p.member.Members.Get(near.id); residency.Contains(p.findRegion(protocol), n.Region) {
+		if conn, err := p.dialChannel(ctx, near.id, protocol); err == nil {
+			return conn
+		}
+	}
+	return nil
+}
+
 // dialAnyPeer returns a channel to the service of some other node, or nil.
 func (p *PeerServices) dialAnyPeer(ctx context.Context, protocol string) link.Conn {
-	region := ""
-	if find := p.regionOf[protocol]; find != nil {
-		region = find()
-	}
-	for _, peer := range p.listPeers(region) {
+	for _, peer := range p.listPeers(p.findRegion(protocol)) {
 		if conn, err := p.dialChannel(ctx, peer.ID, protocol); err == nil {
 			return conn
 		}
@@ -202,7 +226,7 @@ func (p *PeerServices) ShareIdentityDocuments(own *LocalService, documents map[s
 
 // AddFallback returns a transport that asks the other nodes if local is stuck or cannot be reached.
 func (p *PeerServices) AddFallback(own *LocalService, local http.RoundTripper) http.RoundTripper {
-	return fallbackTransport{own, local, p, p.site}
+	return fallbackTransport{own, local, p, p.site, &p.member.lossy}
 }
 
 // RoundTrip sends a GET request for a document of the identity service to one node after another,
@@ -226,10 +250,14 @@ type fallbackTransport struct {
 	own          *LocalService
 	local, peers http.RoundTripper
 	site         *siteLink
+	lossy        *lossyLink
 }
 
 // RoundTrip implements http.RoundTripper.
 func (t fallbackTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if t.lossy.isSuspended.Load() { // a chance answer would end the use of the device list
+		return nil, errSiteCutOff
+	}
 	if t.own.stuck.Load() || r.Method == http.MethodGet && t.site.returned.Load() != nil {
 		if response, err := t.peers.RoundTrip(r); err == nil {
 			return response, nil

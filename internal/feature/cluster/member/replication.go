@@ -58,9 +58,13 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 		Changed: func(o replica.Ownership, owned bool) {
 			if !cascade.IsEdgeConference(o.Room) {
 				r.routing.directory.Update(directory.Ownership(o), owned)
+				if owned {
+					r.routing.site.noteInstance(o.Room, o.Instance)
+				}
 			}
 		},
 		IsCutOff: func() bool { return r.routing.IsCutOff() },
+		FindHome: func(room string) string { return r.routing.site.findHome(room) },
 		Ended: func(room, reason string) { // no webhook: those describe the room, which may go on
 			if !cascade.IsEdgeConference(room) {
 				events.Add(activity.Entry{Kind: activity.Meeting, Event: "meeting.ended", Room: room, Reason: reason})

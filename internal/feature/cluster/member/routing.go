@@ -59,6 +59,8 @@ type Routing struct {
 	placer    placement.Placer
 	directory *directory.Directory
 	site      localSite
+	forwarder *forwarder
+	lossy     *lossyLink
 	log       *slog.Logger
 
 	// Set before the node serves.
@@ -76,7 +78,7 @@ type Routing struct {
 func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 	r := &Routing{
 		Links: m.Links, Members: m.Members, cfg: cfg, placer: placement.Placer{PreferEntry: cfg.Settings.Cluster.Placement == "entry"}, log: m.log,
-		Pins: cfg.Pins, tasks: run.NewGroup(context.Background()),
+		Pins: cfg.Pins, forwarder: &m.forwarder, lossy: &m.lossy, tasks: run.NewGroup(context.Background()),
 	}
 	r.Ready, r.Close, r.site.routing = r.checkReady, r.close, r
 	r.directory = directory.New(directory.Config{
@@ -84,6 +86,9 @@ func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 		ExchangeHeartbeats: m.witness.ExchangeHeartbeats,
 		HasMorePeers:       m.witness.HasMorePeers,
 		PlaceAtSite:        r.site.placeRoom,
+		IsAutonomous:       cfg.Copies != nil,
+		FindDelegate:       r.forwarder.findDelegate,
+		IsAttended:         func(room string) bool { return len(r.site.listEntries(room)) > 0 },
 		MustMerge:          func(room string) bool { return r.site.rooms.HasChanges(room) },
 		FindRegion:         cfg.Pins.FindRoomRegion,
 		Dial: func(ctx context.Context, to node.ID) (net.Conn, error) {
@@ -94,6 +99,10 @@ func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 	r.Proxy.HasOutage, r.Proxy.MustWait = func() bool { return !cfg.Database.Available() }, r.site.mustWait
 	r.Proxy.Prepare = r.site.mergeBeforeLeaving
 	r.AddClusterTask("directory", r.directory.Run)
+	r.forwarder.open(r, m.witness.GetLatency)
+	if r.lossy.member = m; cfg.Copies != nil && cfg.Settings.Cluster.Region != "" {
+		r.AddClusterTask("link quality", r.lossy.watch)
+	}
 	cfg.Rooms.SetEnvironment(signaling.RoomEnvironment{
 		Monitor: cfg.Database, HasMeeting: r.directory.HasMeeting,
 		CheckCapacity: func() error { return r.toRefusal(r.directory.CheckCapacity()) },

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/signaling/streamkey"
@@ -95,6 +96,10 @@ func (r *Routing) RouteAPI(sockets *ws.Handler, api http.Handler) http.Handler {
 	})
 	r.Proxy.Register(serviceSocket, http.HandlerFunc(sockets.ServeProxied))
 	r.Proxy.Register(serviceAPI, mountAt(ws.Patterns(), api))
+	r.forwarder.kinds["meetings"] = ForwardedRequests{Matches: r.isAboutStoredRooms, Refuse: func(w http.ResponseWriter) {
+		refusal := r.describeFailure(directory.ErrUnreachable)
+		writeUnavailable(w, "application/json", refusal, wire.HTTPError{Error: *refusal})
+	}}
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		room, ok := r.findPersonalRoom(req)
 		if !ok {
@@ -107,6 +112,16 @@ func (r *Routing) RouteAPI(sockets *ws.Handler, api http.Handler) http.Handler {
 			writeUnavailable(w, "application/json", refusal, wire.HTTPError{Error: *refusal})
 		}
 	})
+}
+
+// isAboutStoredRooms reports whether a request concerns rooms, but no running meeting that RouteAPI would find.
+func (r *Routing) isAboutStoredRooms(req *http.Request) bool {
+	if room, ok := r.findMeetingRoom(req); ok {
+		return !r.directory.HasMeeting(room)
+	}
+	rest, isAPI := strings.CutPrefix(req.URL.Path, "/api/v1/")
+	collection, _, _ := strings.Cut(rest, "/")
+	return isAPI && slices.Contains([]string{"meetings", "rooms", "codes", "schedule", "access"}, collection)
 }
 
 // findPersonalRoom returns the personal room that a request opens. That call

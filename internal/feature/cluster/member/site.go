@@ -27,16 +27,20 @@ type localSite struct {
 	routing *Routing
 	rooms   *roomcopy.Copy // nil without a region
 	// share passes an entry, if any, and returns whether the receiver can open rooms.
-	share     proxy.Procedure[*roomcopy.Entry, bool]
-	signaling roomcopy.Database
+	share          proxy.Procedure[*roomcopy.Entry, bool]
+	signaling      roomcopy.Database
+	listEntryNames func(room string) []string
 	// isBehind is true from the start of a cut until the revocations of that time have been applied.
 	isBehind atomic.Bool
+	// instances has, by room, the last meeting that has run on this node. It is empty without a region.
+	instances sync.Map
 
 	mu      sync.Mutex
 	serving map[node.ID]bool // nil until the first exchange of a cut
 }
 
-// IsCutOff reports whether this node's region is cut off from the database and from another region.
+// IsCutOff reports whether this node's region is cut off: from the database and, unless it is autonomous,
+// from another region.
 func (r *Routing) IsCutOff() bool { return r.directory.IsCutOff() }
 
 // DescribeCut returns the state of a site that is cut off, and the remedy. Both are empty otherwise, and
@@ -52,11 +56,18 @@ func (r *Routing) DescribeCut() (found, remedy string) {
 	default:
 		found = "this site is cut off, and is autonomous until " + r.cfg.Copies.FindExpiry().UTC().Format(time.RFC3339)
 	}
+	switch {
+	case r.lossy.isSuspended.Load():
+		return found, "repair the link between the sites, which loses too many packets"
+	case !r.directory.HasLostRegion():
+		return found, "restore the primary and its synchronous standby, or promote the standby"
+	}
 	return found, "restore the link between the sites; if the database is at this site, check that PostgreSQL runs"
 }
 
 // OpenRoomCopy implements roomcopy.Keeper.
-func (r *replication) OpenRoomCopy(db roomcopy.Database) *roomcopy.Copy {
+func (r *replication) OpenRoomCopy(db roomcopy.Database, listEntryNodes func(room string) []string) *roomcopy.Copy {
+	r.routing.site.listEntryNames = listEntryNodes
 	return r.routing.site.open(db)
 }
 
@@ -86,8 +97,7 @@ func (s *localSite) open(db roomcopy.Database) *roomcopy.Copy {
 
 // watchRoom remembers a room with a participant at this node, unless no other region can be lost.
 func (s *localSite) watchRoom(room string) {
-	region := s.routing.cfg.Settings.Cluster.Region
-	if s.rooms != nil && slices.ContainsFunc(s.routing.Members.List(), func(n node.Info) bool { return n.Region != region }) {
+	if s.rooms != nil && s.routing.directory.HasOtherRegion() {
 		s.rooms.Watch(room)
 	}
 }
@@ -117,6 +127,7 @@ func (s *localSite) followCuts(ctx context.Context) error {
 	}
 	delivered, wasCutOff := map[delivery]int64{}, false
 	for cadence.Await(ctx, siteInterval) {
+		s.forgetInstances()
 		var serving map[node.ID]bool
 		cutOff := s.routing.IsCutOff()
 		if cutOff {
@@ -138,7 +149,7 @@ func (s *localSite) followCuts(ctx context.Context) error {
 		s.serving = serving
 		s.mu.Unlock()
 		if cutOff && !wasCutOff {
-			s.routing.log.Warn("this site is cut off from the database and from another region", "autonomy_hours", s.routing.cfg.Settings.Cluster.AutonomyHours)
+			s.routing.log.Warn("this site is cut off from the database", "autonomy_hours", s.routing.cfg.Settings.Cluster.AutonomyHours)
 		} else if wasCutOff && !cutOff {
 			s.routing.log.Info("this site is no longer cut off")
 			clear(delivered)

@@ -53,7 +53,7 @@ func (p *PeerServices) WatchSiteLink(ctx context.Context, isCutOff func() bool, 
 		if !isCutOff() {
 			continue
 		}
-		p.site.returned.Store(nil)
+		wasReturned := p.site.returned.Swap(nil) != nil
 		p.site.isCutOff.Store(true)
 		follower.NoteCutOff()
 		peer := p.awaitOtherSite(ctx, func() bool { return isCutOff() || follower.IsCutOff() })
@@ -62,7 +62,9 @@ func (p *PeerServices) WatchSiteLink(ctx context.Context, isCutOff func() bool, 
 			p.member.log.Info("asking another site for revocations", "node", peer.ID)
 			p.links.CloseIdle(peer.ID)
 			p.site.returned.Store(peer)
-			own.evictClients()
+			if !wasReturned { // the loop repeats while only the appliance's database is down
+				own.evictClients()
+			}
 			follower.Reconnect()
 		}
 		returnedAt = time.Now()

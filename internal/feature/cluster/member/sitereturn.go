@@ -2,10 +2,12 @@ package member
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -30,13 +32,32 @@ func (s *localSite) mustWait(service string, entry node.ID, entryHasOutage bool)
 // mergeBeforeLeaving stores the site's changes of a room before a client reaches its meeting in another region,
 // so that the meeting has the site's rules before it admits the site's participants.
 func (s *localSite) mergeBeforeLeaving(ctx context.Context, service, room string, owner node.ID) error {
-	if service == serviceAdmin || !s.rooms.HasChanges(room) {
+	if service == serviceAdmin || !s.rooms.HasRuleChanges(room) {
 		return nil
 	}
 	if n, _ := s.routing.Members.Get(owner); n.Region == s.routing.cfg.Settings.Cluster.Region {
 		return nil
 	}
-	return s.rooms.MergeFirst(ctx, room)
+	err := s.rooms.MergeFirst(ctx, room)
+	if instance, ok := s.instances.Load(room); ok && errors.Is(err, store.ErrUnavailable) && s.routing.directory.RunsInstance(owner, room, instance.(uint64)) {
+		return nil // it is the site's own meeting, whose checkpoint had the rules
+	}
+	return err
+}
+
+// noteInstance records a meeting that this node owns.
+func (s *localSite) noteInstance(room string, instance uint64) {
+	if s.rooms != nil {
+		s.instances.Store(room, instance)
+	}
+}
+
+func (s *localSite) forgetInstances() {
+	for room, instance := range s.instances.Range {
+		if name := room.(string); !s.routing.directory.HasMeeting(name) && !s.rooms.HasChanges(name) {
+			s.instances.CompareAndDelete(room, instance)
+		}
+	}
 }
 
 // catchUp applies the revocations of a cut, unless another one begins. A database or an identity service that

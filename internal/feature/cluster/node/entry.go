@@ -1,16 +1,15 @@
 package node
 
-import "context"
+import (
+	"context"
 
-type entryKey struct{}
+	"github.com/sotto-edge/sotto/internal/signaling/entrynode"
+)
 
 // WithEntry returns a context for a client request that the node id has proxied to this one.
 func WithEntry(ctx context.Context, id ID) context.Context {
-	return context.WithValue(ctx, entryKey{}, id)
+	return entrynode.NewContext(ctx, string(id))
 }
 
 // Entry returns the node to which the client of a request is connected, or "" if it is this one.
-func Entry(ctx context.Context) ID {
-	id, _ := ctx.Value(entryKey{}).(ID)
-	return id
-}
+func Entry(ctx context.Context) ID { return ID(entrynode.FromContext(ctx)) }

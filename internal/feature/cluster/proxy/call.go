@@ -14,14 +14,21 @@ const callPrefix = "/call/"
 
 // Procedure is a function that nodes call on each other, with a JSON argument and result.
 type Procedure[In, Out any] struct {
-	proxy *Proxy
-	name  string
+	proxy     *Proxy
+	name      string
+	transport func(node.ID) http.RoundTripper
 }
 
 // NewProcedure makes f answer the calls of that name from other nodes.
 func NewProcedure[In, Out any](p *Proxy, name string, f func(context.Context, In) (Out, error)) Procedure[In, Out] {
 	p.links.Handle("POST "+callPrefix+name, rpc.NewHandler(rpc.Server{MaxRequestBytes: maxRequestBytes}, f))
-	return Procedure[In, Out]{p, name}
+	return Procedure[In, Out]{p, name, p.links.Transport}
+}
+
+// OnSharedLink returns a procedure whose concurrent calls share one link, and so wait for no handshakes.
+func (c Procedure[In, Out]) OnSharedLink() Procedure[In, Out] {
+	c.transport = c.proxy.links.SharedTransport
+	return c
 }
 
 // Result is one node's answer to a call.
@@ -45,7 +52,7 @@ func (c Procedure[In, Out]) Call(ctx context.Context, nodes []node.ID, in In) []
 
 func (c Procedure[In, Out]) callNode(ctx context.Context, to node.ID, in In, out *Out) error {
 	client := rpc.Client{MaxResponseBytes: maxResponseBytes, Send: func(r *http.Request) (*http.Response, error) {
-		return c.proxy.links.Transport(to).RoundTrip(tracing.Propagate(r))
+		return c.transport(to).RoundTrip(tracing.Propagate(r))
 	}}
 	return client.Call(ctx, http.MethodPost, "http://node"+callPrefix+c.name, in, out)
 }

@@ -114,12 +114,17 @@ func (p *Proxy) Register(service string, h http.Handler) {
 			w.WriteHeader(http.StatusMisdirectedRequest)
 			return
 		}
-		r = r.Clone(node.WithEntry(r.Context(), entry))
-		r.RemoteAddr, r.Host, r.RequestURI = r.Header.Get(headerRemote), r.Header.Get(headerHost), r.URL.RequestURI()
-		r.TLS = &tls.ConnectionState{HandshakeComplete: true} // clients reach a node over TLS only
-		r.Header.Add("Via", "1.1 "+string(entry))
-		h.ServeHTTP(w, r)
+		h.ServeHTTP(w, restoreClient(r, entry))
 	})))
+}
+
+// restoreClient returns a request as the entry node has received it.
+func restoreClient(r *http.Request, entry node.ID) *http.Request {
+	r = r.Clone(node.WithEntry(r.Context(), entry))
+	r.RemoteAddr, r.Host, r.RequestURI = r.Header.Get(headerRemote), r.Header.Get(headerHost), r.URL.RequestURI()
+	r.TLS = &tls.ConnectionState{HandshakeComplete: true} // clients reach a node over TLS only
+	r.Header.Add("Via", "1.1 "+string(entry))
+	return r
 }
 
 // Serve answers a request with the response of the service on the target's node, or with local if

@@ -117,11 +117,11 @@ func (m *Manager) Open(ctx context.Context, meeting Meeting) {
 		id: termID{Room: room, Instance: newInstance(), Generation: 1},
 	}
 	if m.cfg.IsCutOff != nil && m.cfg.IsCutOff() {
-		o.id.Instance /= 2 // so that it yields to any meeting on the side of the database
+		o.id.Instance = lowerInstance(o.id.Instance)
 	}
 	m.mu.Lock()
 	if inherited, ok := m.expected[room]; ok {
-		o.id, o.succession.inherited = inherited.id, inherited.standbys
+		o.id, o.succession.inherited, o.succession.home.hasArrived = inherited.id, inherited.standbys, true
 	}
 	m.mu.Unlock()
 	o.adopt(ctx, o.succession.choose(m, meeting))
@@ -146,6 +146,10 @@ func (m *Manager) Open(ctx context.Context, meeting Meeting) {
 
 // newInstance returns the time in microseconds, followed by ten random bits.
 func newInstance() uint64 { return uint64(time.Now().UnixMicro())<<10 | rand.Uint64N(1<<10) }
+
+// lowerInstance returns the instance of a meeting that starts during a cut. It is below that of any meeting
+// on the side of the database, including one that has started in an earlier cut.
+func lowerInstance(instance uint64) uint64 { return (1<<62 - instance) / 4 }
 
 // expect tells Open what the meeting that is being activated inherits, until done is called.
 func (m *Manager) expect(id termID, standbys []node.ID) (done func()) {

@@ -31,7 +31,9 @@ func (m *Manager) Move(room string) bool {
 }
 
 // isLeaving reports whether the meeting should move to another node.
-func (o *owner) isLeaving() bool { return o.m.draining.Load() || o.isStranded() }
+func (o *owner) isLeaving() bool {
+	return o.m.draining.Load() || o.isStranded() || o.succession.home.isReady(o.succession.followers)
+}
 
 // isStranded reports whether clients cannot reach the meeting here, so that a move waits for none.
 func (o *owner) isStranded() bool {

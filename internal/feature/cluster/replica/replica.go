@@ -148,6 +148,9 @@ type Config struct {
 	AcceptWitness func(standby node.Info, witness *node.Info) bool
 	// IsCutOff, if set, reports whether this node's site is cut off from the database.
 	IsCutOff func() bool
+	// FindHome, if set, returns the other region in which all participants of a meeting are connected and
+	// which has capacity for it, or "".
+	FindHome func(room string) string
 	// Ended, if set, is called for a meeting that is given up without a known successor. The reason is
 	// "merged" or "isolated".
 	Ended func(room, reason string)

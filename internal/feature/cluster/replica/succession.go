@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -16,7 +17,8 @@ type succession struct {
 	passedOver  map[node.ID]time.Time // until when
 	unannounced bool                  // the meeting does not have this list yet
 	refreshing  int                   // participants whose ICE restart is under way
-	lot         float64               // random; decides whether the meeting takes an observer
+	home        homeward
+	lot         float64 // random; decides whether the meeting takes an observer
 }
 
 // follower is a standby as the owner sees it.
@@ -86,7 +88,9 @@ func (s *succession) choose(m *Manager, meeting Meeting) (wanted []*follower) {
 	if detoured := m.cfg.IsDetoured; detoured != nil && len(wanted) > 1 && detoured(meeting.Room(), wanted[0].info.ID) && !detoured(meeting.Room(), wanted[1].info.ID) {
 		wanted[0], wanted[1] = wanted[1], wanted[0]
 	}
-	return s.addObserver(m, meeting.Room(), s.preferOwnRegion(m, meeting.Room(), wanted))
+	s.home.review(m, meeting.Room())
+	region := cmp.Or(s.home.getDestination(), m.cfg.Members.Self().Region)
+	return s.addObserver(m, meeting.Room(), s.preferRegion(m, meeting.Room(), region, wanted))
 }
 
 // newFollower returns nil if a node cannot become a standby now.
@@ -98,10 +102,9 @@ func (s *succession) newFollower(m *Manager, room string, info node.Info) *follo
 	return &follower{info: info, conn: c}
 }
 
-// preferOwnRegion replaces a hot standby in another region, with which a cut of the site would interrupt the
-// meeting. A node of this region first takes the second position, until it has accepted a checkpoint.
-func (s *succession) preferOwnRegion(m *Manager, room string, wanted []*follower) []*follower {
-	region := m.cfg.Members.Self().Region
+// preferRegion replaces a hot standby outside the meeting's region, with which a cut of the site would interrupt
+// the meeting. A node of that region first takes the second position, until it has accepted a checkpoint.
+func (s *succession) preferRegion(m *Manager, room, region string, wanted []*follower) []*follower {
 	if len(wanted) < 2 || wanted[0].info.Region == region {
 		return wanted
 	}

@@ -74,6 +74,7 @@ const findings = [
   'this site is cut off, and starts no meetings because its local copy is expired or unusable',
   'this site is cut off, and is autonomous until {name}',
   'restore the link between the sites; if the database is at this site, check that PostgreSQL runs',
+  'repair the link between the sites, which loses too many packets',
   'store.database does not answer',
   'store.database answers, but this node cannot use it: {phrase}',
   'local copy',

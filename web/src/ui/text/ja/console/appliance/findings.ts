@@ -73,6 +73,7 @@ export default {
   'this site is cut off, and starts no meetings because its local copy is expired or unusable': 'この拠点は孤立しています。ローカルコピーが期限切れか使用できないため、新しい会議は開始できません',
   'this site is cut off, and is autonomous until {name}': 'この拠点は孤立しています。{name} まで単独で運用できます',
   'restore the link between the sites; if the database is at this site, check that PostgreSQL runs': '拠点間の回線を復旧してください。データベースがこの拠点にある場合は、PostgreSQL が動作しているか確認してください',
+  'repair the link between the sites, which loses too many packets': '拠点間の回線でパケットロスが多発しています。回線を修復してください',
   'store.database does not answer': 'store.database が応答しません',
   'store.database answers, but this node cannot use it: {phrase}': 'store.database は応答していますが、このノードからは使用できません：{phrase}',
   'local copy': 'ローカルコピー',
