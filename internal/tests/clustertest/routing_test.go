@@ -193,14 +193,21 @@ func TestAnyNodeServesAnyRequest(t *testing.T) {
 			t.Fatalf("resume: %+v", reply)
 		}
 		must.Succeed(t, n1.Admin(must.Context(t), http.MethodDelete, path+"/participants/"+joined.Participant, nil, nil))
-		var err error
-		for ctx := must.Context(t); err == nil; {
-			_, _, err = s.conn.Read(ctx)
+		expectRemoval := func() {
+			var err error
+			for ctx := must.Context(t); err == nil; {
+				_, _, err = s.conn.Read(ctx)
+			}
+			if websocket.CloseStatus(err) != wire.CloseRemoved {
+				t.Errorf("after the removal: %v", err)
+			}
 		}
-		if websocket.CloseStatus(err) != wire.CloseRemoved {
-			t.Errorf("after the removal: %v", err)
-		}
+		expectRemoval()
 		s = dialNode(t, cluster, n3)
+		s.ask(resume) // a client that has missed its removal learns of it
+		expectRemoval()
+		s = dialNode(t, cluster, n3)
+		resume.ResumeToken = "invalid"
 		wantFailure(t, s.ask(&wire.Join{Version: wire.Version, Token: "invalid", Name: "raw"}), wire.Unauthorized)
 		wantFailure(t, s.ask(resume), wire.SessionGone)
 		s.join(m.requestToken(n1))
