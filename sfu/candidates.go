@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"sync/atomic"
 
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
@@ -112,6 +113,7 @@ func hostAddresses() ([]netip.Addr, error) {
 		return nil, fmt.Errorf("sfu: list addresses: %w", err)
 	}
 	var v6, v4, loop []netip.Addr
+	virtual := hostaddr.ReadVirtual()
 	for _, a := range list {
 		p, err := netip.ParsePrefix(a.String())
 		if err != nil {
@@ -122,7 +124,7 @@ func hostAddresses() ([]netip.Addr, error) {
 			if ip.Is4() {
 				loop = append(loop, ip)
 			}
-		case ip.IsLinkLocalUnicast() || ip.IsMulticast():
+		case ip.IsLinkLocalUnicast() || ip.IsMulticast() || ip == virtual:
 		case ip.Is4():
 			v4 = append(v4, ip)
 		default:

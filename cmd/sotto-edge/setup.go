@@ -5,10 +5,14 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
+	"github.com/sotto-edge/sotto/cmd/internal/clustersetup"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/hostsetup"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
 	"github.com/sotto-edge/sotto/internal/feature/operations/edgesetup"
+	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 	"github.com/sotto-edge/sotto/internal/version"
@@ -17,6 +21,19 @@ import (
 type setupCommand struct {
 	Start            setupStart            `cmd:"" default:"withargs" help:"Configure and start the server, and print its owner token. 'start' may be omitted; 'sotto-edge setup start --help' lists the flags."`
 	KernelForwarding setupKernelForwarding `cmd:"" help:"Let this machine forward media and TURN with eBPF from its next start, or stop that."`
+
+	Cluster clustersetup.Commands `embed:""`
+}
+
+// ProvideProgram gives kong the argument of the commands that form a cluster.
+func (*setupCommand) ProvideProgram(env cli.Environment) clustersetup.Program {
+	return clustersetup.Program{
+		Node: provision.Node{
+			Edition: env.Edition, ConfigFile: systemd.ConfigFile, FindTakenPorts: preflight.FindTakenPorts, Out: env.Err,
+			Describe: func(config.Config, string) supervisor.Descriptors { return nil },
+		},
+		Migrate: func(ctx context.Context, l provision.Layout) error { return migrate(ctx, l.Config, l.DataDir, env.Err) },
+	}
 }
 
 type setupStart struct{ edgesetup.Answers }

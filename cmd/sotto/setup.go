@@ -2,26 +2,16 @@ package main
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"net/http"
-	"os"
 	"strings"
-	"time"
 
-	"golang.org/x/term"
-
+	"github.com/sotto-edge/sotto/cmd/internal/clustersetup"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
-	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/internal/control/exposure"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
+	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/feature/setup"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
-
-const invitationLifetime = time.Hour
 
 type setupCommand struct {
 	Config string `env:"SOTTO_CONFIG" type:"path" default:"/etc/sotto/sotto.toml" help:"Configuration file (default: /etc/sotto/sotto.toml)." placeholder:"FILE"`
@@ -29,15 +19,15 @@ type setupCommand struct {
 	New       setupNew       `cmd:"" default:"withargs" help:"Set up a new installation and print its recovery kit. 'new' may be omitted; 'sotto setup new --help' lists the flags."`
 	SealKey   setupSealKey   `cmd:"" help:"Protect the seal key and the services' keys of an existing installation with systemd credentials, or print the seal key."`
 	Databases setupDatabases `cmd:"" help:"Create the PostgreSQL roles, databases and passfiles of the appliance and its services, configure them, and move any data from SQLite."`
-	Invite    setupInvite    `cmd:"" help:"Print what a new node needs: the configuration, its files and the secrets of all services. Pipe it into 'sotto setup join'."`
-	Join      setupJoin      `cmd:"" help:"Join a cluster with all services, using the invitation on standard input. On a member, update the configuration and its files."`
+
+	Cluster clustersetup.Commands `embed:""`
 
 	KernelForwarding setupKernelForwarding `cmd:"" help:"Let this machine forward media and TURN with eBPF from its next start, or stop that."`
 }
 
 // ProvideNode gives kong the argument of the subcommands.
 func (c *setupCommand) ProvideNode(env environment) provision.Node {
-	return provision.Node{ConfigFile: c.Config, Describe: service.Describe, Out: env.Err}
+	return provision.Node{ConfigFile: c.Config, Describe: service.Describe, FindTakenPorts: preflight.FindTakenPorts, Out: env.Err}
 }
 
 type postgresFlags struct {
@@ -47,16 +37,10 @@ type postgresFlags struct {
 }
 
 func (f postgresFlags) withServer(env environment, work func(context.Context, *provision.Server) error) error {
-	ctx, cfg := context.Background(), provision.ServerConfig{URL: f.URL, Prefix: f.Prefix, ResetPasswords: f.ResetPasswords}
-	if in, ok := env.In.(*os.File); ok && term.IsTerminal(int(in.Fd())) {
-		cfg.AskPassword = func() (string, error) {
-			fmt.Fprint(env.Err, "Password of the database administrator: ")
-			defer fmt.Fprintln(env.Err)
-			password, err := term.ReadPassword(int(in.Fd()))
-			return string(password), err
-		}
-	}
-	server, err := provision.Connect(ctx, cfg)
+	ctx := context.Background()
+	server, err := provision.Connect(ctx, provision.ServerConfig{
+		URL: f.URL, Prefix: f.Prefix, ResetPasswords: f.ResetPasswords, AskPassword: clustersetup.NewPasswordPrompt(env),
+	})
 	if err != nil {
 		return err
 	}
@@ -75,43 +59,26 @@ func (c setupDatabases) Run(env environment, node provision.Node) error {
 	})
 }
 
-type setupInvite struct{}
+// ProvideProgram gives kong the argument of the commands that form a cluster.
+func (c *setupCommand) ProvideProgram(node provision.Node) clustersetup.Program {
+	return clustersetup.Program{
+		Node: node, AddBundles: addBundles,
+		Migrate: func(ctx context.Context, l provision.Layout) error {
+			return service.Migrate(ctx, l.Config, l.DataDir, version, node.Out)
+		},
+		Join: func(ctx context.Context, force bool) provision.JoinConfig { return configureJoin(ctx, node, force) },
+	}
+}
 
-// Run prints an invitation.
-func (setupInvite) Run(env environment, node provision.Node) error {
-	if out, ok := env.Out.(*os.File); ok && term.IsTerminal(int(out.Fd())) {
-		return errors.New("the invitation holds secrets: on the new node, run `ssh THIS-NODE sotto setup invite | sotto setup join`")
-	}
-	l, err := node.Load()
-	if err != nil {
-		return err
-	}
-	invitation, err := node.Invite(context.Background(), l)
-	if err != nil {
-		return err
-	}
+func addBundles(ctx context.Context, l provision.Layout, invitation *provision.Invitation) error {
 	for name, instance := range listInstances(l) {
 		var bundle strings.Builder
-		if err := instance.Invite(context.Background(), invitationLifetime, &bundle); err != nil {
+		if err := instance.Invite(ctx, clustersetup.InvitationLifetime, &bundle); err != nil {
 			return err
 		}
 		invitation.Bundles[name] = bundle.String()
 	}
-	client, err := (&ctlCommand{location: location{Config: node.ConfigFile, Data: l.DataDir}}).ProvideClient(env).ConnectAdmin()
-	if err != nil {
-		return err
-	}
-	var issued admin.ClusterToken
-	response, err := client.Do(http.MethodPost, "/admin/v1/cluster/tokens", map[string]int{"seconds": int(invitationLifetime.Seconds())})
-	if err == nil {
-		err = json.Unmarshal(response, &issued)
-	}
-	if err != nil {
-		return err
-	}
-	invitation.Token = issued.Token
-	exposure.Warn(env.Err, "the invitation", exposure.Stdout)
-	return json.NewEncoder(env.Out).Encode(invitation)
+	return nil
 }
 
 // listInstances returns the KMS and the identity service by name, if the node runs them.
@@ -127,34 +94,24 @@ func listInstances(l provision.Layout) map[string]enrollment.Instance {
 	return instances
 }
 
-type setupJoin struct {
-	Set   map[string]string `mapsep:"none" help:"Configuration key of this node, such as cluster.zone=b. Repeat it for several." placeholder:"KEY=VALUE"`
-	Force bool              `help:"Replace this node's own files, secrets and data where they differ. They are kept under other names."`
-}
-
-// Run joins a cluster.
-func (c setupJoin) Run(env environment, node provision.Node) error {
-	invitation, err := provision.ReadInvitation(env.In)
-	if err != nil {
-		return err
-	}
-	ctx := context.Background()
+// configureJoin returns the steps of a join that concern the services.
+func configureJoin(ctx context.Context, node provision.Node, force bool) provision.JoinConfig {
 	protectKeys := func() {
 		setup.ProtectJoinedNode(ctx, node.ConfigFile, func() (setup.Node, error) {
 			l, err := node.Load()
 			return describeSetupNode(l.Config, node.ConfigFile, l.DataDir), err
 		}, node.Out)
 	}
-	return node.Join(ctx, invitation, provision.JoinConfig{
-		Overrides: c.Set, Force: c.Force, ProtectKeys: protectKeys,
+	return provision.JoinConfig{
+		ProtectKeys: protectKeys,
 		CreateStorageKeys: func(l provision.Layout) error {
 			return setup.PrepareJoiningNode(ctx, describeSetupNode(l.Config, node.ConfigFile, l.DataDir), node.Out)
 		},
 		JoinService: func(l provision.Layout, name, bundle string) error {
 			if instance, ok := listInstances(l)[name]; ok && !instance.HasJoined(ctx) {
-				return instance.Join(ctx, bundle, c.Force, node.Out)
+				return instance.Join(ctx, bundle, force, node.Out)
 			}
 			return nil
 		},
-	})
+	}
 }

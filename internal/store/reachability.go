@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"sync"
 
 	"github.com/jackc/pgx/v5"
@@ -73,10 +74,18 @@ func awaitHost(ctx context.Context, host *pgx.ConnConfig) error {
 func awaitRoute(ctx context.Context, host *pgx.ConnConfig) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	network, address := pgconn.NetworkAddress(host.Host, host.Port)
 	var dialing sync.WaitGroup
 	for waiting := true; waiting; waiting = run.Sleep(ctx, probeInterval) {
 		dialing.Go(func() {
+			target := host.Host
+			if slices.Contains(pgconfig.BuiltinNames[:], target) {
+				addrs, err := host.LookupFunc(ctx, target)
+				if err != nil {
+					return
+				}
+				target = addrs[0]
+			}
+			network, address := pgconn.NetworkAddress(target, host.Port)
 			// A shared resolver would join the lookup of an earlier attempt.
 			dialer := net.Dialer{Timeout: max(host.ConnectTimeout, recoveryTimeout), Resolver: new(net.Resolver)}
 			if conn, err := dialer.DialContext(ctx, network, address); err == nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/control/traceexport"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 )
 
@@ -27,6 +28,12 @@ func (a *Appliance) openTracing(context.Context) error {
 
 // openCluster claims the database, and opens the cluster port if this node is a member.
 func (a *Appliance) openCluster(ctx context.Context) (err error) {
+	if dbcluster.IsConfigured(a.Settings.Store.Database) { // first, because the primary may be a server that is still unknown
+		a.Group.Go("database hosts", func(ctx context.Context) error {
+			dbcluster.NewObserver().TrackHosts(ctx, a.Log)
+			return nil
+		})
+	}
 	a.claim = member.NewDatabaseClaim(a.Settings, a.DataDir, a.Deferral, a.Log)
 	a.Closers.AddFunc(a.claim.Release)
 	if a.Cluster, err = member.Open(member.Config{

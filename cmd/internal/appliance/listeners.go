@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
@@ -100,6 +101,10 @@ func (a *Appliance) openOperations(api API) (*operations.Operations, error) {
 		c.Redundancy.AddCheck(redundancy.NewDatabaseCheck(redundancy.DatabaseConfig{
 			Database: a.Database, Settings: a.Settings, Self: c.Links.Self(), ListNodes: c.Members.List, HasPrimary: c.HasPrimary, DescribeCut: a.Routing.DescribeCut,
 		}))
+		if dbcluster.IsConfigured(a.Settings.Store.Database) {
+			c.Redundancy.AddCheck(redundancy.NewBuiltinCheck(c.Links.Self(), c.Members.List))
+		}
+		c.Redundancy.AddCheck(redundancy.NewVirtualAddressCheck(c.Links.Self()))
 		c.Redundancy.AddCheck(redundancy.NewSettingsCheck(a.Settings))
 		c.Redundancy.AddCheck(redundancy.NewBackupCheck(a.Settings.Backup.To, c.Links.Self()))
 	}

@@ -2,6 +2,7 @@ package hostaddr
 
 import (
 	"net"
+	"net/netip"
 	"strconv"
 )
 
@@ -26,4 +27,12 @@ func ListHosts(entries []string) []string {
 		}
 	}
 	return hosts
+}
+
+// sharedSpace is not public either (RFC 6598 §7).
+var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
+
+// IsPublic reports whether an address may be reachable from the Internet.
+func IsPublic(a netip.Addr) bool {
+	return a.IsGlobalUnicast() && !a.IsPrivate() && !sharedSpace.Contains(a)
 }

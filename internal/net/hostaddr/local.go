@@ -13,10 +13,12 @@ import (
 	"syscall"
 )
 
-// ListUsable returns the local addresses that sockets can be bound to, with their prefix lengths.
+// ListUsable returns the local addresses that sockets can be bound to, with their prefix lengths. It
+// leaves out a cluster's virtual address.
 func ListUsable() ([]netip.Prefix, error) {
 	assigned, err := ListAssigned()
-	return slices.DeleteFunc(assigned, func(p netip.Prefix) bool { return isTentative(p.Addr()) }), err
+	virtual := ReadVirtual()
+	return slices.DeleteFunc(assigned, func(p netip.Prefix) bool { return p.Addr() == virtual || isTentative(p.Addr()) }), err
 }
 
 // ListAssigned returns the addresses of all interfaces once each, except link-local ones.
@@ -127,7 +129,7 @@ var virtualInterfaces = []string{"docker", "br-", "veth", "virbr", "vmnet", "vbo
 func ListLAN() []netip.Addr {
 	interfaces, _ := net.Interfaces() // without them there is no address to offer
 	var addresses []netip.Addr
-	rank := map[netip.Addr]int{}
+	rank, moving := map[netip.Addr]int{}, ReadVirtual()
 	for _, ifi := range interfaces {
 		virtual := slices.ContainsFunc(virtualInterfaces, func(prefix string) bool { return strings.HasPrefix(ifi.Name, prefix) })
 		if virtual || ifi.Flags&(net.FlagRunning|net.FlagLoopback) != net.FlagRunning {
@@ -136,7 +138,7 @@ func ListLAN() []netip.Addr {
 		networks, _ := ifi.Addrs() // the interface may have just disappeared
 		for _, network := range networks {
 			prefix, err := netip.ParsePrefix(network.String())
-			if addr := prefix.Addr(); err == nil && addr.IsGlobalUnicast() {
+			if addr := prefix.Addr(); err == nil && addr.IsGlobalUnicast() && addr != moving {
 				addresses = append(addresses, addr)
 				if addr.Is6() {
 					rank[addr]++

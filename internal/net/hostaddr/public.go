@@ -73,7 +73,7 @@ func TrackPublic(entries []string, log *slog.Logger) *Public {
 func (p *Public) lookUp(ctx context.Context, host *publicHost) {
 	find, failure := LookUpHost, "cannot resolve a host name in media.public_addresses; retrying"
 	if host.isSTUN {
-		find, failure = querySTUN, "no address from a STUN server in media.public_addresses; retrying"
+		find, failure = QuerySTUN, "no address from a STUN server in media.public_addresses; retrying"
 	}
 	addrs, err := find(ctx, host.name)
 	if err != nil {

@@ -32,8 +32,8 @@ func ParseSTUNEntry(entry string) (server string, ok bool) {
 	return net.JoinHostPort(host, strconv.Itoa(int(cmp.Or(port, defaultSTUNPort)))), true
 }
 
-// querySTUN returns this machine's IPv4 address as a STUN server sees it.
-func querySTUN(ctx context.Context, server string) ([]netip.Addr, error) {
+// QuerySTUN returns this machine's IPv4 address as a STUN server sees it.
+func QuerySTUN(ctx context.Context, server string) ([]netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	conn, err := new(net.Dialer).DialContext(ctx, "udp4", server)

@@ -64,9 +64,8 @@ func Parse(database, application string) (*Config, error) {
 		Timeout: cfg.ConnectTimeout, Control: setUserTimeout(userTimeout),
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 2 * time.Second, Count: 3},
 	}).DialContext
-	// A shared resolver would make a connection wait for the lookup of one that began during an outage.
 	cfg.LookupFunc = func(ctx context.Context, host string) ([]string, error) {
-		return new(net.Resolver).LookupHost(ctx, host)
+		return lookUpHost(ctx, BuiltinHostsFile, host)
 	}
 	c.installFence()
 	return c, nil

@@ -93,7 +93,8 @@ func formatPortsReference(t *testing.T, configuration []string) string {
 	}
 	page := "# Ports\n\n" +
 		"Meetings and messaging need only the first two ports. The Debian package sets both to 443, which passes\n" +
-		"the most firewalls. The port of any other feature is open only while that feature is on.\n\n" +
+		"the most firewalls. The port of any other feature is open only while that feature is on. A cluster's\n" +
+		"[built-in database](cluster.md#the-built-in-database) also needs TCP 8451 to 8454 between the nodes.\n\n" +
 		"| Default | Protocols | Key | Carries | Open it to |\n|---|---|---|---|---|\n"
 	for _, use := range portUses {
 		var ports []string

@@ -38,7 +38,7 @@ func bootClusterMachines(t *testing.T) (nodes []*machine, shared string) {
 	return nodes, shared
 }
 
-// TestDebianCluster follows docs/operate/cluster.md from one node with data to three with all services (TD9).
+// TestDebianCluster follows docs/reference/cluster.md from one node with data to three with all services (TD9).
 func TestDebianCluster(t *testing.T) {
 	nodes, shared := bootClusterMachines(t)
 	first, second, third := nodes[0], nodes[1], nodes[2]
@@ -65,7 +65,7 @@ func TestDebianCluster(t *testing.T) {
 		for o in first second; do sotto content enable search --officer-file /root/$o; done`)
 
 	first.configure(strings.ReplaceAll(readBlock(t, "operate/cluster.md", "files_bucket"), "s3.example.net", "127.0.0.1:9")) // no upload is made
-	create, join, status := readBlock(t, "operate/cluster.md", "setup databases"), readBlock(t, "operate/cluster.md", "setup join"), readBlock(t, "operate/cluster.md", "N+1 holds")
+	create, join, status := readBlock(t, "reference/cluster.md", "setup databases"), readBlock(t, "reference/cluster.md", "setup join"), "sotto ctl cluster status"
 	if commands := strings.Count(strings.TrimSpace(create)+"\n"+strings.Repeat(strings.TrimSpace(join)+"\n", 2)+strings.TrimSpace(status), "\n") + 1; commands > 10 {
 		t.Errorf("the manual needs %d commands", commands)
 	}

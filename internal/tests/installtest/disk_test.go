@@ -45,6 +45,11 @@ type diskMachine struct {
 
 // bootOnDisk returns a machine with the package.
 func bootOnDisk(t *testing.T, shared string, network lab.Namespace) *diskMachine {
+	return bootSystemOnDisk(t, "debian", shared, network)
+}
+
+// bootSystemOnDisk is bootOnDisk for a system of tools.txt.
+func bootSystemOnDisk(t *testing.T, system, shared string, network lab.Namespace) *diskMachine {
 	deb := findArtifact(t, runtime.GOARCH+".deb", "systemd-nspawn", "nsenter", "mkfs.ext4")
 	d := &diskMachine{image: filepath.Join(t.TempDir(), "image"), mountPoint: t.TempDir(), retained: map[uint64]*os.File{}}
 	must.Succeed(t, os.WriteFile(d.image, nil, 0o600), os.Truncate(d.image, diskBytes))
@@ -52,7 +57,7 @@ func bootOnDisk(t *testing.T, shared string, network lab.Namespace) *diskMachine
 	_, err := tryRun(exec.Command("mount", "-o", "loop,nobarrier", d.image, d.mountPoint))
 	suite.RequireKernel(t, "a loop device", err)
 	t.Cleanup(func() { must.Succeed(t, unix.Unmount(d.mountPoint, unix.MNT_DETACH)) })
-	d.machine = bootMachineIn(t, d.mountPoint, shared, network)
+	d.machine = bootSystem(t, suite.RequireTool(t, system), d.mountPoint, shared, network)
 	run(t, "cp", deb, shared)
 	d.addHostName()
 	d.run("umount /tmp; mkdir -p /var/log/journal; journalctl --flush; dpkg --force-unsafe-io -i /mnt/test/*.deb")

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -28,26 +29,28 @@ type machine struct {
 	nspawn *lab.Process
 }
 
+var bootCount atomic.Int32
+
 // bootMachine boots the system that `scripts/deps.sh operations` has installed. The files in shared
 // appear in /mnt/test. A nil network is the test's own.
 func bootMachine(t *testing.T, shared string, network lab.Namespace) *machine {
 	t.Helper()
-	return bootMachineIn(t, t.TempDir(), shared, network)
+	return bootSystem(t, suite.RequireTool(t, "debian"), t.TempDir(), shared, network)
 }
 
-// bootMachineIn is bootMachine for a machine that keeps its changes in the directory layers.
-func bootMachineIn(t *testing.T, layers, shared string, network lab.Namespace) *machine {
+// bootSystem boots the system in the directory base, and keeps its changes in the directory layers.
+// It can boot the same layers again after destroy.
+func bootSystem(t *testing.T, base, layers, shared string, network lab.Namespace) *machine {
 	t.Helper()
-	base := suite.RequireTool(t, "debian")
 	for _, dir := range []string{"upper", "work", "root"} {
-		must.Succeed(t, os.Mkdir(filepath.Join(layers, dir), 0o755))
+		must.Succeed(t, os.MkdirAll(filepath.Join(layers, dir), 0o755))
 	}
 	script := fmt.Sprintf("mount -t overlay -o lowerdir=%s,upperdir=upper,workdir=work overlay root\n", base)
 	script += "echo 127.0.0.1 localhost > root/etc/hosts\n" // as the installer does
 	script += "truncate -s 0 root/etc/apt/sources.list\n"   // apt must not look for recommended packages
 	options := "--quiet --boot --register=no --console=read-only --link-journal=no --resolv-conf=off --directory=root --bind=" + shared + ":/mnt/test"
 	options += " --capability=CAP_IPC_LOCK,CAP_NET_ADMIN,CAP_BPF,CAP_PERFMON --system-call-filter='bpf memfd_secret'" // as on a real machine
-	name := "sotto-test-" + strconv.Itoa(os.Getpid()) + "-" + filepath.Base(layers)
+	name := "sotto-test-" + strconv.Itoa(os.Getpid()) + "-" + strconv.Itoa(int(bootCount.Add(1)))
 	if _, err := os.Stat("/run/systemd/system"); err != nil { // no service manager creates the container's cgroup
 		options += " --keep-unit"
 		for _, group := range createCgroups(t, name) {

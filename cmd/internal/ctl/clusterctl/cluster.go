@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/edition"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -39,11 +41,14 @@ func (clusterStatus) Run(c *ctl.Client) error {
 	var s admin.ClusterStatus
 	return c.Call(http.MethodGet, "/cluster", nil, &s, func(w io.Writer) {
 		if !s.Member {
-			fmt.Fprintf(w, "Node %s is not a member of a cluster. Run `sotto ctl cluster init` to create one.\n", s.Node)
+			fmt.Fprintf(w, "Node %s is not a member of a cluster. Run `%s setup cluster` to create one.\n", s.Node, c.Edition)
 			return
 		}
 		fmt.Fprintf(w, "Cluster %s, as seen by node %s\n\n", s.ID, s.Node)
 		printNodes(w, s.Nodes)
+		for i, f := range s.SinglePoints {
+			s.SinglePoints[i].Remedy = c.Edition.RenameCommands(f.Remedy)
+		}
 		printRedundancy(w, s)
 	})
 }
@@ -110,8 +115,12 @@ type clusterLeave struct {
 
 // Run leaves the cluster.
 func (l clusterLeave) Run(c *ctl.Client) error {
+	summary := "Node %s left cluster %s."
+	if _, err := os.Stat(dbcluster.EtcdSocket); err == nil && c.URL == "" {
+		summary += "\nThis machine still runs a server of the cluster's database. Shut it down only while two other servers run."
+	}
 	return membershipCommand{
-		path: "/cluster/leave" + forceQuery(l.Force), summary: "Node %s left cluster %s.",
+		path: "/cluster/leave" + forceQuery(l.Force), summary: summary,
 		whileStopped: func(s member.Setup) (admin.MembershipChange, error) {
 			return s.Leave(context.Background(), l.Force)
 		},

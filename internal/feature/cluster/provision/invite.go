@@ -17,6 +17,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
+	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
@@ -45,6 +46,10 @@ type Invitation struct {
 	Keys map[string]map[string][]byte `json:"keys"`
 	// Settings are those of the console, which say what services the new node will run.
 	Settings settings.Values `json:"settings,omitempty"`
+	// Edition is the program of the inviting node.
+	Edition edition.Edition `json:"edition,omitempty"`
+	// Machine is nil unless `sotto setup cluster` has made the cluster.
+	Machine *machineSetup `json:"machine,omitempty"`
 }
 
 // ReadInvitation parses the output of `sotto setup invite`. It accepts a byte order mark, and skips
@@ -69,11 +74,11 @@ func ReadInvitation(r io.Reader) (in Invitation, _ error) {
 func (n Node) Invite(ctx context.Context, l Layout) (in Invitation, err error) {
 	clearPostgresEnvironment()
 	if _, running := dirlock.ReadInstance(l.DataDir); !running || !pki.Exists(datadir.Cluster(l.DataDir)) || l.Config.Cluster.WitnessOnly {
-		return in, errors.New("only a running member that serves meetings can invite: on the first node, run `sotto ctl cluster init` and start it")
+		return in, errors.New("only a running member that serves meetings can invite: on the first node, run `sotto setup cluster`")
 	}
 	for _, db := range l.listDatabases() {
 		if db.url == "" {
-			return in, fmt.Errorf("%s does not set %s: run `sotto setup databases`", n.ConfigFile, db.key)
+			return in, fmt.Errorf("%s does not set %s: run `sotto setup cluster`", n.ConfigFile, db.key)
 		}
 	}
 	n.awaitServices(ctx, l)
@@ -81,7 +86,10 @@ func (n Node) Invite(ctx context.Context, l Layout) (in Invitation, err error) {
 	if err != nil {
 		return in, err
 	}
-	in = Invitation{Format: invitationFormat, Bundles: map[string]string{}, Keys: map[string]map[string][]byte{}}
+	in = Invitation{Format: invitationFormat, Edition: n.Edition, Bundles: map[string]string{}, Keys: map[string]map[string][]byte{}}
+	if in.Machine, err = describeMachine(ctx, l); err != nil {
+		return in, err
+	}
 	stored, _ := settings.Read(l.DataDir) // Load has ignored it too
 	in.Settings = stored.Values
 	if in.Config, err = l.readFile(n.ConfigFile); err != nil {

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/control/settings"
@@ -40,9 +41,13 @@ type JoinConfig struct {
 
 // Join installs an invitation, once the configuration is valid and the inviting node has accepted the
 // token and this node's name. The node becomes a member last, because the cluster then counts on it.
-// On a member it updates the configuration and the files.
+// On a member it updates the configuration and the files. In a cluster that [Node.CreateCluster] has
+// made, it then starts the node, its server of the database and keepalived.
 func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	clearPostgresEnvironment()
+	if in.Edition != n.Edition {
+		return errors.New("the inviting node runs another program: all nodes must run sotto, or all sotto-edge")
+	}
 	own, err := n.readDocument()
 	if err != nil {
 		return err
@@ -70,7 +75,20 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	if err != nil {
 		return err
 	}
+	machine, err := n.planMachine(ctx, l, doc, in, token.Addr)
+	if err != nil {
+		return err
+	}
+	if machine != nil { // put its keys where a repeated join does, so that this one then writes nothing
+		own, doc = doc, in.parseConfig()
+		if _, err := mergeSettings(doc, own, cfg.Overrides, findRoute(token.Addr)); err != nil {
+			return err
+		}
+	}
 	if err := n.installConfiguration(l, in, doc, cfg.Force); err != nil {
+		return err
+	}
+	if err := machine.installClient(ctx); err != nil {
 		return err
 	}
 	if l, err = n.loadWith(in.addSettings); err != nil {
@@ -94,12 +112,12 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 			return fmt.Errorf("%s: %w", d.Name, err)
 		}
 	}
-	if len(unset) > 0 {
+	if unset = slices.DeleteFunc(unset, func(key string) bool { return doc.Get(key) != nil }); len(unset) > 0 {
 		fmt.Fprintf(n.Out, "These keys of the inviting node were not copied, and may need a value here: %s.\n", strings.Join(unset, ", "))
 	}
 	if isMember {
 		fmt.Fprintln(n.Out, "This node is already a member. Restart it if a file was written.")
-		return nil
+		return machine.start(ctx, l)
 	}
 	if err := l.removePublishedCertificates(); err != nil {
 		return err
@@ -108,14 +126,28 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	err = setup.WhileStopped(func() error {
 		change, err := setup.Join(ctx, in.Token)
 		if err == nil {
-			fmt.Fprintf(n.Out, "Node %s joined cluster %s.\n%s\n", change.Node, change.Cluster, strings.Join(append(change.Notes, "Start it now."), "\n"))
+			if machine == nil {
+				change.Notes = append(change.Notes, "Start it now.")
+			}
+			n.printChange("Node %s joined cluster %s.", change)
 		}
 		return err
 	})
-	if err == nil && cfg.ProtectKeys != nil {
+	if err != nil {
+		return err
+	}
+	if cfg.ProtectKeys != nil {
 		cfg.ProtectKeys()
 	}
-	return err
+	return machine.start(ctx, l)
+}
+
+// printChange prints a format with the node's name and the cluster's ID, and then the notes.
+func (n Node) printChange(format string, change admin.MembershipChange) {
+	fmt.Fprintf(n.Out, format+"\n", change.Node, change.Cluster)
+	for _, note := range change.Notes {
+		fmt.Fprintln(n.Out, n.Edition.RenameCommands(note))
+	}
 }
 
 // removePublishedCertificates removes the public copies of the certificates that the node had before

@@ -6,6 +6,7 @@ import (
 	"crypto/pbkdf2"
 	"crypto/rand"
 	"crypto/sha256"
+	"crypto/tls"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -47,6 +48,8 @@ type ServerConfig struct {
 	ResetPasswords bool
 	// AskPassword, if not nil, is called if the server refuses a connection without a password.
 	AskPassword func() (string, error)
+	// Certificates, if not nil, authenticate the administrator instead of a password.
+	Certificates []tls.Certificate
 }
 
 // Server is an administrator's connection to the PostgreSQL primary.
@@ -95,6 +98,12 @@ func Connect(ctx context.Context, cfg ServerConfig) (_ *Server, err error) {
 	admin, err := parseConnection(cfg.URL)
 	if err != nil {
 		return nil, err
+	}
+	if cfg.Certificates != nil {
+		admin.TLSConfig.Certificates = cfg.Certificates
+		for _, host := range admin.Fallbacks {
+			host.TLSConfig.Certificates = cfg.Certificates
+		}
 	}
 	clearPostgresEnvironment()
 	s.conn, err = pgx.ConnectConfig(ctx, admin)

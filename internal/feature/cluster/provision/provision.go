@@ -1,8 +1,8 @@
 // Package provision implements `sotto setup`: it prepares the databases of a cluster, and copies the
 // configuration and the secrets of one node to another.
 //
-// Call [Node.PrepareDatabases] on the first node. Then call [Node.Invite] on a member and
-// [Node.Join] on each further node.
+// Call [Node.CreateCluster], or only [Node.PrepareDatabases], on the first node. Then call
+// [Node.Invite] on a member and [Node.Join] on each further node.
 //
 // Guarantees:
 //   - The work is done in the operator's process. No secret of a service passes through an appliance.
@@ -24,6 +24,7 @@ import (
 	"syscall"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/kmsdomain"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
@@ -33,10 +34,14 @@ import (
 
 // Node is the installation on this machine.
 type Node struct {
+	Edition    edition.Edition
 	ConfigFile string // an absolute path
 	// Describe returns the descriptors of the services.
 	Describe func(cfg config.Config, dataDir string) supervisor.Descriptors
-	Out      io.Writer // for progress and notes
+	// FindTakenPorts returns a problem for each key whose port another program uses. running is the
+	// configuration of the server that runs on dir, or nil. Only CreateCluster and Join need it.
+	FindTakenPorts func(cfg config.Config, running *config.Config, dir string) []config.Problem
+	Out            io.Writer // for progress and notes
 }
 
 // Layout is a node's configuration, and what follows from it.
@@ -53,6 +58,7 @@ func (n Node) Load() (Layout, error) { return n.loadWith(settings.Load) }
 func (n Node) loadWith(addStored func(base *config.Report, dataDir string) *config.Report) (Layout, error) {
 	report, err := config.Read(n.ConfigFile, nil)
 	if err == nil {
+		n.Edition.Restrict(report)
 		err = report.Err()
 	}
 	if err != nil {

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -65,6 +67,7 @@ func NewDatabaseCheck(cfg DatabaseConfig) Check {
 			reportOutage(fmt.Sprintf("the database does not answer node %s; %s", self, cut), remedy)
 		case err != nil:
 			reportOutage(fmt.Sprintf("the database does not answer node %s, or commits no writes", self), "restore the primary and its synchronous standby, or promote the standby")
+		case dbcluster.IsConfigured(cfg.Settings.Store.Database): // NewBuiltinCheck knows more
 		case state.connected == 0:
 			r.AddSinglePoint(Database, "the database has no standby", "add a synchronous standby, unless your provider replicates the storage (docs/operate/storage.md#database-failover)")
 		case state.synchronous == 0:
@@ -79,7 +82,9 @@ func NewDatabaseCheck(cfg DatabaseConfig) Check {
 // NewSettingsCheck returns the check of the dependencies that only the configuration reveals.
 func NewSettingsCheck(cfg config.Config) Check {
 	var found Report
-	found.AddUnobserved(Balancer, "the load balancer and DNS", "run a pair of balancers, or use your provider's (docs/operate/cluster.md#behind-haproxy)")
+	if !hostaddr.ReadVirtual().IsValid() { // otherwise NewVirtualAddressCheck applies
+		found.AddUnobserved(Balancer, "the load balancer and DNS", "run a pair of balancers, or use your provider's (docs/operate/cluster.md#behind-haproxy)")
+	}
 	for key, url := range map[string]string{"messaging.files_bucket": cfg.Messaging.FilesBucket, "recording.bucket": cfg.Recording.Bucket} {
 		if url != "" {
 			found.AddUnobserved(Bucket, "the object store of "+key, "use one that replicates across machines")

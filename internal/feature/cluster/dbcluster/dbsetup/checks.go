@@ -1,0 +1,154 @@
+package dbsetup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
+)
+
+const (
+	postgresRoot   = "/usr/lib/postgresql"
+	oldestPostgres = 15
+	etcdProgram    = "/usr/bin/etcd"
+	patroniProgram = "/usr/bin/patroni"
+	dialTimeout    = 5 * time.Second
+)
+
+// unitPorts has the ports on which each unit listens.
+var unitPorts = map[string][]uint16{
+	etcdUnit:    {dbcluster.EtcdClientPort, dbcluster.EtcdPeerPort},
+	patroniUnit: {dbcluster.PostgresPort, dbcluster.PatroniPort},
+}
+
+// CheckCreate returns an error if this machine cannot be the first server. Otherwise it returns the
+// cluster of an earlier attempt, or a new one.
+func (m Machine) CheckCreate(ctx context.Context) (c Cluster, err error) {
+	if IsInstalled() {
+		if c, err = Load(ctx, m.Addr); err == nil && !slices.Equal(c.Hosts, []netip.Addr{m.Addr}) {
+			err = fmt.Errorf("this machine has the database of another cluster or address (%v): %s", c.Hosts, removalAdvice)
+		}
+	} else {
+		var observerErr error
+		c = Cluster{Version: findNewestPostgres(), Hosts: []netip.Addr{m.Addr}}
+		c.Observer, observerErr = newObserver()
+		c.Authority, err = newAuthority()
+		err = errors.Join(err, observerErr)
+	}
+	if err != nil {
+		return c, err
+	}
+	return c, m.checkServer(ctx, c.Version)
+}
+
+const removalAdvice = "if you no longer need its data, remove it as docs/reference/cluster.md#removing-the-built-in-database describes"
+
+// CheckJoin returns an error if this machine cannot use a cluster's database, or cannot be one of
+// its servers although they are too few. removed has the addresses of the nodes that are gone for good.
+func (m Machine) CheckJoin(ctx context.Context, c Cluster, removed []netip.Addr) error {
+	if IsInstalled() && !c.IsCurrent() {
+		return errors.New("this machine has the database of another cluster: " + removalAdvice)
+	}
+	etcd, err := newEtcdClient(c)
+	if err != nil {
+		return err
+	}
+	members, err := etcd.listMembers(ctx)
+	if err != nil {
+		return fmt.Errorf("%w; %s", err, firewallAdvice)
+	}
+	others := slices.DeleteFunc(slices.Clone(members), func(e etcdMember) bool { return e.addr == m.Addr || slices.Contains(removed, e.addr) })
+	if len(others) >= dbcluster.Size {
+		return nil
+	}
+	if err := m.checkServer(ctx, c.Version); err != nil || hasEtcdData() { // a repair needs no working peers
+		return err
+	}
+	for _, other := range others {
+		if err := checkReachable(ctx, other.addr); err != nil {
+			return fmt.Errorf("%w; %s, or finish the join of that node, or, if it is gone for good, run `sotto ctl node remove` on a member", err, firewallAdvice)
+		}
+	}
+	return nil
+}
+
+var firewallAdvice = fmt.Sprintf("open the TCP ports %d to %d between the nodes", dbcluster.PostgresPort, dbcluster.EtcdPeerPort)
+
+func checkReachable(ctx context.Context, host netip.Addr) error {
+	for _, port := range slices.Concat(unitPorts[etcdUnit], unitPorts[patroniUnit]) {
+		conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", netip.AddrPortFrom(host, port).String())
+		if err != nil {
+			return fmt.Errorf("a server of the database does not answer: %w", err)
+		}
+		_ = conn.Close() // nothing was sent
+	}
+	return nil
+}
+
+// checkServer checks the packages, the address and the ports.
+func (m Machine) checkServer(ctx context.Context, version int) error {
+	if missing := listMissingPackages(ctx, version); len(missing) > 0 {
+		return fmt.Errorf("the cluster's database needs packages that are missing: run `apt install %s`", strings.Join(missing, " "))
+	}
+	// With version 3 of the API, Patroni 3.0.2 can lose acknowledged writes (docs/operate/storage.md#database-failover).
+	if help, _ := exec.CommandContext(ctx, etcdProgram, "--help").CombinedOutput(); !bytes.Contains(help, []byte("--enable-v2")) {
+		return errors.New("this etcd lacks version 2 of its API: install etcd 3.4 or 3.5, or give setup the URL of a database of your own")
+	}
+	if local, err := hostaddr.ListUsable(); err != nil || !hostaddr.Contains(local, m.Addr) || m.Addr.IsLoopback() {
+		return errors.Join(err, fmt.Errorf("%s is not an address of this machine at which other nodes can reach it: pass one with --set cluster.advertise=ADDRESS", m.Addr))
+	}
+	for unit, ports := range unitPorts {
+		if systemd.Control(ctx, "is-active", unit) == nil {
+			continue
+		}
+		for _, port := range ports {
+			listener, err := net.Listen("tcp", netip.AddrPortFrom(m.Addr, port).String())
+			if err != nil {
+				return fmt.Errorf("the cluster's database needs the TCP port %d: %w; `ss -tlnp` names the program to stop", port, err)
+			}
+			_ = listener.Close() // nothing was accepted
+		}
+	}
+	return nil
+}
+
+func listMissingPackages(ctx context.Context, version int) (missing []string) {
+	if version < oldestPostgres {
+		missing = append(missing, "postgresql")
+	} else if !exists(locatePostgres(version) + "/postgres") {
+		missing = append(missing, fmt.Sprint("postgresql-", version))
+	}
+	if !exists(patroniProgram) {
+		missing = append(missing, "patroni")
+	} else if exec.CommandContext(ctx, "/usr/bin/python3", "-c", "import etcd").Run() != nil { // the package accepts other clients
+		missing = append(missing, "python3-etcd")
+	}
+	if !exists(etcdProgram) {
+		missing = append(missing, "etcd-server")
+	}
+	return missing
+}
+
+func locatePostgres(version int) string { return fmt.Sprintf("%s/%d/bin", postgresRoot, version) }
+
+// findNewestPostgres returns 0 if no server is installed.
+func findNewestPostgres() (newest int) {
+	programs, _ := filepath.Glob(postgresRoot + "/*/bin/postgres") // the pattern is valid
+	for _, program := range programs {
+		version, _ := strconv.Atoi(filepath.Base(filepath.Dir(filepath.Dir(program)))) // 9.6 is too old anyway
+		newest = max(newest, version)
+	}
+	return newest
+}

@@ -1,0 +1,92 @@
+package dbcluster
+
+import (
+	"bytes"
+	"context"
+	"net"
+	"net/netip"
+	"slices"
+
+	"github.com/sotto-edge/sotto/internal/net/egress"
+)
+
+// Health is the state of the built-in database, as one node sees it.
+type Health struct {
+	// Servers are the instances of PostgreSQL whose Patroni has recently reached etcd.
+	Servers []Server
+	Paused  bool // an operator has turned automatic failover off
+	// Votes reports whether this machine has a member of etcd that votes and belongs to a quorum.
+	Votes bool
+}
+
+// Server is one instance of PostgreSQL.
+type Server struct {
+	Addr    netip.Addr
+	Primary bool // it holds the leader key, and answers as the primary
+	Cloning bool // it is copying the primary's data
+	// Streaming means that it receives the primary's write-ahead log. Synchronous means that commits
+	// also wait for it, and that Patroni would promote it.
+	Streaming, Synchronous bool
+}
+
+// IsWorking reports whether a server is the primary or follows it.
+func (s Server) IsWorking() bool { return s.Primary || s.Streaming }
+
+// FindServer returns the server at an address, or the zero value.
+func (h Health) FindServer(addr netip.Addr) Server {
+	if i := slices.IndexFunc(h.Servers, func(s Server) bool { return s.Addr == addr }); i >= 0 {
+		return h.Servers[i]
+	}
+	return Server{}
+}
+
+// HasPrimary reports whether any server is the primary.
+func (h Health) HasPrimary() bool {
+	return slices.ContainsFunc(h.Servers, func(s Server) bool { return s.Primary })
+}
+
+// HasSynchronousStandby reports whether Patroni has a server to promote.
+func (h Health) HasSynchronousStandby() bool {
+	return slices.ContainsFunc(h.Servers, func(s Server) bool { return s.Synchronous })
+}
+
+// primaryStatus is the response to Patroni's GET /primary, which fails on any other server.
+type primaryStatus struct {
+	Replication []struct {
+		Name      string `json:"application_name"`
+		State     string `json:"state"`
+		SyncState string `json:"sync_state"`
+	}
+}
+
+// ReadHealth fails if no instance of Patroni answers, which is also the case while etcd has no quorum.
+func (o *Observer) ReadHealth(ctx context.Context) (Health, error) {
+	h := Health{Votes: o.checkVote(ctx)}
+	t, err := o.fetchTopology(ctx)
+	if err != nil {
+		return h, err
+	}
+	var status primaryStatus
+	for _, m := range t.Members {
+		isPrimary := m.Role == roleLeader && o.fetch(ctx, m.Host, "/primary", &status) == nil
+		h.Servers = append(h.Servers, Server{Addr: m.Host, Primary: isPrimary, Cloning: m.State == "creating replica"})
+	}
+	for _, standby := range status.Replication {
+		if i := slices.IndexFunc(t.Members, func(m patroniMember) bool { return m.Name == standby.Name }); i >= 0 && standby.State == "streaming" {
+			h.Servers[i].Streaming = true
+			h.Servers[i].Synchronous = h.Servers[i].Synchronous || standby.SyncState == "sync" && t.Members[i].Role == roleSynchronous
+		}
+	}
+	h.Paused = t.Pause
+	return h, nil
+}
+
+func (o *Observer) checkVote(ctx context.Context) bool {
+	transport := egress.NewDirectTransport(nil)
+	transport.DisableKeepAlives = true
+	transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "unix", o.etcdSocket)
+	}
+	metrics, _ := fetchPage(ctx, transport, "http://etcd/metrics") // a member that is down has no vote
+	return bytes.Contains(metrics, []byte("\netcd_server_has_leader 1\n")) && bytes.Contains(metrics, []byte("\netcd_server_is_learner 0\n"))
+}

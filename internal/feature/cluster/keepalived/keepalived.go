@@ -1,0 +1,144 @@
+// Package keepalived runs the distribution's keepalived on a node, so that a virtual address is
+// always on a node that is ready (RFC 9568). Call [Check], and then [Install].
+package keepalived
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
+)
+
+const (
+	unit = "sotto-keepalived.service"
+	// probeTimeout is the wait for a machine that already has the address.
+	probeTimeout = 1500 * time.Millisecond
+	header       = "# Written by Sotto's setup, which replaces any change.\n"
+)
+
+var (
+	//go:embed keepalived.conf
+	configTemplate string
+	//go:embed sotto-keepalived.service
+	unitFile string
+	//go:embed check-ready
+	scriptTemplate string
+
+	plainInterface = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
+)
+
+// Check returns an error if this machine cannot hold a virtual address.
+func Check(addr netip.Addr) error {
+	if !addr.Is4() || !addr.IsGlobalUnicast() {
+		return fmt.Errorf("the virtual address %s is no unicast IPv4 address", addr)
+	}
+	var missing []string
+	for _, program := range []string{"/usr/sbin/keepalived", "/usr/bin/curl"} {
+		if _, err := os.Stat(program); err != nil {
+			missing = append(missing, filepath.Base(program))
+		}
+	}
+	if len(missing) > 0 {
+		return fmt.Errorf("a virtual address needs packages that are missing: run `apt install %s`", strings.Join(missing, " "))
+	}
+	_, err := findInterface(addr)
+	return errors.Join(err, hostaddr.CheckNotBroadcast(addr))
+}
+
+// findInterface returns the name of the interface whose subnet has the address.
+func findInterface(addr netip.Addr) (string, error) {
+	interfaces, err := net.Interfaces()
+	if err != nil {
+		return "", err
+	}
+	var name string
+	for _, ifi := range interfaces {
+		networks, _ := ifi.Addrs() // the interface may have just disappeared
+		for _, network := range networks {
+			switch own, _ := netip.ParsePrefix(network.String()); {
+			case own.Addr() == addr && addr != hostaddr.ReadVirtual():
+				return "", fmt.Errorf("%s is this machine's own address: the virtual address must be a spare one", addr)
+			case own.Addr() != addr && own.Contains(addr) && own.Masked().Addr() != addr && name == "" && plainInterface().MatchString(ifi.Name):
+				name = ifi.Name
+			}
+		}
+	}
+	if name == "" {
+		return "", fmt.Errorf("the virtual address %s is no host address in a subnet of this machine: all nodes must share its subnet; in a cloud, use the provider's load balancer instead", addr)
+	}
+	return name, nil
+}
+
+// CheckUnused returns an error if another machine has an address that this cluster does not use yet.
+func CheckUnused(ctx context.Context, addr netip.Addr) error {
+	if addr == hostaddr.ReadVirtual() {
+		return nil
+	}
+	conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", netip.AddrPortFrom(addr, 443).String())
+	if err == nil {
+		_ = conn.Close() // nothing was sent
+	}
+	neighbors, _ := os.ReadFile("/proc/net/arp") // a machine behind a firewall still answers ARP
+	if err == nil || errors.Is(err, syscall.ECONNREFUSED) || hasNeighbor(string(neighbors), addr) {
+		return fmt.Errorf("another machine has the address %s: the virtual address must be a spare one", addr)
+	}
+	return nil
+}
+
+// hasNeighbor reports whether the text of /proc/net/arp has a complete entry for an address.
+func hasNeighbor(table string, addr netip.Addr) bool {
+	for line := range strings.Lines(table) {
+		if fields := strings.Fields(line); len(fields) > 2 && fields[0] == addr.String() && fields[2] != "0x0" {
+			return true
+		}
+	}
+	return false
+}
+
+// IsRunning reports whether keepalived runs on this machine. It needs no privileges.
+func IsRunning() bool {
+	_, err := os.Stat("/run/sotto-keepalived/vrrp.pid") // systemd removes the directory when the unit stops
+	return err == nil
+}
+
+// Install writes the files and starts keepalived. dataDir is that of the appliance.
+func Install(ctx context.Context, addr netip.Addr, dataDir string) error {
+	name, err := findInterface(addr)
+	if err != nil {
+		return err
+	}
+	if old := hostaddr.ReadVirtual(); old.IsValid() && old != addr { // it must be gone before the appliance stops avoiding it
+		if err := systemd.Control(ctx, "stop", unit); err != nil {
+			return err
+		}
+	}
+	changed, err := systemd.PutFiles(formatFiles(addr, name, dataDir)...)
+	if err != nil {
+		return err
+	}
+	return systemd.EnableUnit(ctx, unit, changed)
+}
+
+func formatFiles(addr netip.Addr, ifName, dataDir string) []systemd.File {
+	// The ID must be unique on the link, and from 1 to 255. The last byte is so within a /24.
+	routerID := fmt.Sprint(max(addr.As4()[3], 1))
+	instanceFile := "'" + strings.ReplaceAll(filepath.Join(dataDir, "node.json"), "'", `'\''`) + "'"
+	dir := filepath.Dir(hostaddr.VirtualFile)
+	return []systemd.File{
+		{Path: systemd.UnitDir + "/" + unit, Content: header + unitFile},
+		{Path: dir + "/check-ready", Content: strings.Replace(scriptTemplate, "@INSTANCE_FILE@", instanceFile, 1), Mode: 0o755},
+		{Path: dir + "/keepalived.conf", Content: header + strings.NewReplacer("@INTERFACE@", ifName, "@ROUTER_ID@", routerID, "@ADDRESS@", addr.String()).Replace(configTemplate)},
+		{Path: hostaddr.VirtualFile, Content: addr.String() + "\n"},
+	}
+}

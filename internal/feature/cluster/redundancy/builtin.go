@@ -1,0 +1,76 @@
+package redundancy
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/keepalived"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+)
+
+const repairRemedy = "start that machine, or run `sotto setup cluster` on it to repair its database server"
+
+// NewBuiltinCheck returns the check of Patroni and etcd under the built-in database.
+func NewBuiltinCheck(self node.ID, listNodes func() []node.Info) Check {
+	observer := dbcluster.NewObserver()
+	return func(ctx context.Context, r *Report) {
+		ctx, cancel := context.WithTimeout(ctx, checkTimeout-surveyMargin)
+		defer cancel()
+		health, err := observer.ReadHealth(ctx)
+		found, remedy := findBuiltinWeakness(health, self, listNodes())
+		if err != nil {
+			found, remedy = fmt.Sprintf("Patroni does not answer node %s, or etcd has no quorum", self), "start at least two of the database's three machines, and check the firewall between them"
+		}
+		if found != "" {
+			r.addStartObstacle(found)
+			r.AddSinglePoint(Database, found, remedy)
+		}
+	}
+}
+
+// findBuiltinWeakness returns a reason why the database might not survive the loss of a machine. Each
+// node vouches for its own member of etcd, so three servers on running nodes also mean three votes.
+func findBuiltinWeakness(h dbcluster.Health, self node.ID, nodes []node.Info) (found, remedy string) {
+	var working int
+	var isServer bool
+	for _, s := range h.Servers {
+		i := slices.IndexFunc(nodes, func(n node.Info) bool { return n.Link.Addr().Unmap() == s.Addr })
+		switch {
+		case i < 0: // a retired machine that is still on
+		case !s.IsWorking():
+			return fmt.Sprintf("the database server on node %s is neither the primary nor a standby", nodes[i].ID), repairRemedy
+		default:
+			working, isServer = working+1, isServer || nodes[i].ID == self
+		}
+	}
+	switch {
+	case working < dbcluster.Size:
+		return "the database runs on fewer than three nodes", "join a further node, start one that is down, or run `sotto setup cluster` on one whose database server has failed"
+	case isServer && !h.Votes:
+		return fmt.Sprintf("etcd on node %s has no vote", self), repairRemedy
+	case h.Paused:
+		return "Patroni is paused, so it would promote no standby", "run `patronictl -c /etc/sotto-database/patroni resume`"
+	case !h.HasSynchronousStandby():
+		return "Patroni has no synchronous standby to promote", "if this lasts, see `journalctl -u sotto-patroni` on the primary"
+	}
+	return "", ""
+}
+
+// NewVirtualAddressCheck returns the check of this node's keepalived, if it has a virtual address.
+func NewVirtualAddressCheck(self node.ID) Check {
+	return func(_ context.Context, r *Report) {
+		addr := hostaddr.ReadVirtual()
+		if !addr.IsValid() {
+			return
+		}
+		r.AddUnobserved(Balancer, "the DNS records of the cluster's name", fmt.Sprintf("point them at the virtual address %s", addr))
+		if !keepalived.IsRunning() {
+			found := fmt.Sprintf("node %s cannot take the virtual address, because keepalived is not running", self)
+			r.addStartObstacle(found)
+			r.AddSinglePoint(Nodes, found, "run `systemctl start sotto-keepalived` there")
+		}
+	}
+}

@@ -1,0 +1,140 @@
+//go:build linux
+
+package installtest
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/netns"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
+)
+
+const (
+	virtualAddress = "198.18.1.100"
+	// psql runs a statement on the machine's own server of the built-in database.
+	psql = "psql -At -h /run/sotto-postgres -p 8451 -U postgres -c "
+)
+
+// clusterMachine is a Debian system with the packages of the built-in database, whose default instances
+// are running. Its disk outlasts a loss of power.
+type clusterMachine struct {
+	*machine
+	name, address, program string
+	layers, shared         string
+	network                *netns.Machine
+}
+
+// createClusterBridge returns a directory with a package, for machines on a new bridge.
+func createClusterBridge(t *testing.T, artifact string) (shared string) {
+	shared = t.TempDir()
+	run(t, "cp", findArtifact(t, artifact, "systemd-nspawn", "nsenter", "debian-cluster"), shared)
+	createBridge(t)
+	run(t, "ip", "route", "prepend", "default", "dev", "br0") // Chromium gathers candidates on the default route
+	return shared
+}
+
+func bootClusterMachine(t *testing.T, shared, program, name, address string) *clusterMachine {
+	m := &clusterMachine{name: name, address: address, program: program, layers: t.TempDir(), shared: shared}
+	writeFile(t, filepath.Join(m.layers, "upper/etc/hostname"), name+"\n", 0o644)
+	must.Succeed(t, os.Chmod(filepath.Join(m.layers, "upper"), 0o755), os.Chmod(filepath.Join(m.layers, "upper/etc"), 0o755))
+	m.powerOn(t)
+	m.run(fmt.Sprintf("echo 'hosts: files' > /etc/nsswitch.conf; echo %s %s >> /etc/hosts", relayAddress, hostName))
+	return m
+}
+
+// powerOn gives the machine a new network namespace, so that it has only its own address.
+func (m *clusterMachine) powerOn(t *testing.T) {
+	m.network = attachNetwork(t, m.address)
+	must.Succeed(t, m.network.IP(fmt.Sprintf("link set eth0 address 02:00:00:00:01:%02x", netip.MustParseAddr(m.address).As4()[3])))
+	m.machine = bootSystem(t, suite.RequireTool(t, "debian-cluster"), m.layers, m.shared, m.network)
+	m.logUnitsAfterFailure()
+}
+
+func (m *clusterMachine) logUnitsAfterFailure() {
+	t, booted := m.t, m.machine
+	t.Cleanup(func() {
+		if t.Failed() && !booted.nspawn.Exited() {
+			for _, unit := range []string{"sotto-patroni", "sotto-etcd", "sotto-keepalived"} {
+				journal, _ := booted.try("journalctl --no-hostname -n 25 -u " + unit)
+				t.Logf("%s on %s:\n%s", unit, m.name, journal)
+			}
+		}
+	})
+}
+
+// cutPower takes the links down first, so that no peer sees a connection close.
+func cutPower(machines ...*clusterMachine) {
+	for _, m := range machines {
+		must.Succeed(m.t, m.network.IP("link set eth0 down"))
+	}
+	for _, m := range machines {
+		m.destroy()
+	}
+}
+
+// saveInvitation runs the remote command of the manual's pipe, and returns a script with the rest.
+func (m *clusterMachine) saveInvitation(block string) string {
+	remote, local, _ := strings.Cut(strings.TrimSpace(block), "|")
+	m.run(strings.SplitN(remote, " ", 3)[2] + "> /mnt/test/invitation 2>/dev/null")
+	return "cat /mnt/test/invitation |" + local
+}
+
+func (m *clusterMachine) isPrimary() bool {
+	return m.run(psql+"'SELECT pg_is_in_recovery()'") == "f"
+}
+
+func (m *clusterMachine) hasVirtualAddress() bool {
+	return strings.Contains(m.run("ip address"), virtualAddress)
+}
+
+// awaitRedundancy waits until N+1 holds in the view of each machine, with no single point of failure. It
+// excuses a participant without a hot standby: TURN over TLS may end on the meeting's owner.
+func awaitRedundancy(machines ...*clusterMachine) {
+	for _, m := range machines {
+		m.t.Helper()
+		must.Eventually(m.t, func() error {
+			var status admin.ClusterStatus
+			out, err := m.try(m.program + " ctl --json cluster status")
+			if err == nil && (json.Unmarshal([]byte(out), &status) != nil || !status.Redundant && !strings.Contains(status.Redundancy, "does not reach their hot standby") ||
+				slices.ContainsFunc(status.SinglePoints, func(f admin.RedundancyFinding) bool { return f.Kind != "meetings" })) {
+				err = fmt.Errorf("the status on %s: %s", m.name, out)
+			}
+			if err != nil {
+				<-time.After(time.Second) // each attempt starts a program, and queries every server
+			}
+			return err
+		})
+	}
+}
+
+// expectRefusal checks that a script fails with a message, and changes neither a file nor the server.
+func (m *clusterMachine) expectRefusal(script, message string) {
+	m.t.Helper()
+	const snapshot = `find /etc/sotto* /etc/systemd/system /etc/passwd -type f -exec sha256sum {} + 2>&1 | sort -k2 || true
+		ls -d /var/lib/sotto* || true; cat /var/lib/sotto/node.json || true`
+	before := m.run(snapshot)
+	if m.expectFailure(script, message); m.run(snapshot) != before {
+		m.t.Errorf("%s has changed the machine:\n%s\nbefore:\n%s", script, m.run(snapshot), before)
+	}
+}
+
+// hideProgram returns a script that runs another while a program is missing.
+func hideProgram(path, script string) string {
+	return fmt.Sprintf("mv %s{,.away}; trap 'mv %[1]s{.away,}' EXIT; %s", path, script)
+}
+
+// occupyPort returns a script that runs another while a TCP port is in use.
+func occupyPort(port int, script string) string {
+	return fmt.Sprintf(`python3 -c 'import socket, time; s = socket.create_server(("", %d)); time.sleep(60)' >/dev/null 2>&1 &
+		trap 'kill $!' EXIT; until ss -tln | grep -q ':%[1]d '; do sleep 0.1; done; %s`, port, script)
+}
