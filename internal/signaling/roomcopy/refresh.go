@@ -166,6 +166,18 @@ func (c *Copy) HasRuleChanges(room string) bool {
 	return e.isChanged()
 }
 
+// GetRules returns the fields of the site's record that decide who may enter a room.
+func (c *Copy) GetRules(room string) Record {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.entries[room] == nil {
+		return Record{}
+	}
+	r := c.entries[room].Record
+	r.Code, r.CodeExpires, r.Met, r.FirstEpoch, r.LastEpoch, r.Phase, r.EndsAtMs = "", 0, false, 0, 0, 0, 0
+	return r
+}
+
 // HasAnyChanges reports whether HasChanges is true for some room.
 func (c *Copy) HasAnyChanges() bool {
 	if c == nil {

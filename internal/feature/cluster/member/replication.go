@@ -58,9 +58,7 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 		Changed: func(o replica.Ownership, owned bool) {
 			if !cascade.IsEdgeConference(o.Room) {
 				r.routing.directory.Update(directory.Ownership(o), owned)
-				if owned {
-					r.routing.site.noteInstance(o.Room, o.Instance)
-				}
+				r.routing.site.noteInstance(o.Room, o.Instance, owned)
 			}
 		},
 		IsCutOff: func() bool { return r.routing.IsCutOff() },

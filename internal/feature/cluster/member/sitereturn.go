@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/signaling/roomcopy"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
@@ -39,17 +40,34 @@ func (s *localSite) mergeBeforeLeaving(ctx context.Context, service, room string
 		return nil
 	}
 	err := s.rooms.MergeFirst(ctx, room)
-	if instance, ok := s.instances.Load(room); ok && errors.Is(err, store.ErrUnavailable) && s.routing.directory.RunsInstance(owner, room, instance.(uint64)) {
+	if instance, ok := s.findCurrentInstance(room); ok && errors.Is(err, store.ErrUnavailable) && s.routing.directory.RunsInstance(owner, room, instance) {
 		return nil // it is the site's own meeting, whose checkpoint had the rules
 	}
 	return err
 }
 
-// noteInstance records a meeting that this node owns.
-func (s *localSite) noteInstance(room string, instance uint64) {
-	if s.rooms != nil {
-		s.instances.Store(room, instance)
+// siteInstance is a meeting that runs or ran on this node.
+type siteInstance struct {
+	id    uint64
+	owned bool
+	rules roomcopy.Record // when the node last gained or lost it
+}
+
+// noteInstance records a meeting that this node has gained or lost.
+func (s *localSite) noteInstance(room string, id uint64, owned bool) {
+	if s.rooms == nil {
+		return
 	}
+	if known, ok := s.instances.Load(room); owned || ok && known.(siteInstance).id == id && known.(siteInstance).owned {
+		s.instances.Store(room, siteInstance{id, owned, s.rooms.GetRules(room)})
+	}
+}
+
+// findCurrentInstance returns this node's last meeting in a room, unless a later one has changed the site's rules.
+func (s *localSite) findCurrentInstance(room string) (id uint64, ok bool) {
+	known, _ := s.instances.Load(room)
+	instance, ok := known.(siteInstance)
+	return instance.id, ok && (instance.owned || instance.rules == s.rooms.GetRules(room))
 }
 
 func (s *localSite) forgetInstances() {
