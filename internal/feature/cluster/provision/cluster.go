@@ -151,15 +151,21 @@ func (p *clusterPlan) planDatabase(ctx context.Context, l Layout) error {
 		}
 		return nil
 	}
-	var c dbsetup.Cluster
-	var err error
-	if p.isMember {
-		c, err = dbsetup.Load(ctx, p.machine.Addr)
-	} else {
-		c, err = p.machine.CheckCreate(ctx)
+	if !p.isMember {
+		c, err := p.machine.CheckCreate(ctx)
+		p.Database = &c
+		return err
+	}
+	c, err := dbsetup.Load(ctx, p.machine.Addr)
+	if err != nil {
+		return err
 	}
 	p.Database = &c
-	return err
+	_, removed, err := p.before.readRoster()
+	if err != nil {
+		return err
+	}
+	return p.machine.CheckMember(ctx, c, removed)
 }
 
 // findMissingDatabase returns the key of a database that is still on SQLite, or "".

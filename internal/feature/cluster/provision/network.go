@@ -84,7 +84,23 @@ func (p *machinePlan) openHealthChecks(l Layout, doc *tomledit.Document) error {
 	if err != nil {
 		return fmt.Errorf("open the admin listener for the load balancer's health checks: %w; pass --set server.admin_listen=ADDRESS:PORT", err)
 	}
-	return errors.Join(probe.Close(), doc.Set("server.admin_listen", address))
+	fmt.Fprintf(p.node.Out, "server.admin_listen becomes %s, for the load balancer's health checks.\n", address)
+	if len(l.Config.Server.AdminAllow) == 0 { // a cloud's NAT may map a public address to this one
+		networks := listInternalNetworks(p.machine.Addr)
+		fmt.Fprintf(p.node.Out, "server.admin_allow becomes %v. Add any other address from which the balancer checks.\n", networks)
+		err = doc.Set("server.admin_allow", networks)
+	}
+	return errors.Join(err, probe.Close(), doc.Set("server.admin_listen", address))
+}
+
+// listInternalNetworks returns the private networks (RFC 1918, RFC 4193), and the neighborhood of a node
+// that is in none of them.
+func listInternalNetworks(node netip.Addr) []string {
+	networks := []string{"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"}
+	if !node.IsPrivate() {
+		networks = append(networks, netip.PrefixFrom(node, node.BitLen()/2).Masked().String())
+	}
+	return networks
 }
 
 func parseClusterName(cfg config.Config) string {

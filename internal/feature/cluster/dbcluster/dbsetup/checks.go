@@ -61,6 +61,19 @@ func (m Machine) CheckJoin(ctx context.Context, c Cluster, removed []netip.Addr)
 	if IsInstalled() && !c.IsCurrent() {
 		return errors.New("this machine has the database of another cluster: " + removalAdvice)
 	}
+	return m.checkVacancy(ctx, c, removed)
+}
+
+// CheckMember is CheckJoin for a node of the cluster, which may take the place of a removed server.
+func (m Machine) CheckMember(ctx context.Context, c Cluster, removed []netip.Addr) error {
+	if hasEtcdData() { // Repair needs no quorum, and has its own checks
+		return nil
+	}
+	return m.checkVacancy(ctx, c, removed)
+}
+
+// checkVacancy returns an error if the database lacks a server, and this machine cannot be one.
+func (m Machine) checkVacancy(ctx context.Context, c Cluster, removed []netip.Addr) error {
 	etcd, err := newEtcdClient(c)
 	if err != nil {
 		return err
