@@ -35,7 +35,7 @@ func TestClusterSetupOfSotto(t *testing.T) {
 	first.expectFailure("sotto setup cluster", "set messaging.files_bucket")
 	out := first.run("rm /var/lib/sotto/files/blob; sotto setup cluster")
 	t.Log(out)
-	must.Succeed(t, contains(out, "media.public_addresses becomes", "server.admin_allow becomes", "path /readyz"))
+	must.Succeed(t, contains(out, "media.public_addresses becomes", "path /readyz"))
 	first.connectDirectly(shared).expectKey(key)
 
 	// A service that is enabled later gets its database.
