@@ -4,29 +4,20 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
-	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/internal/lobby"
 )
 
-// The keys of roomAccess among the extensions of a checkpoint.
-const (
-	accessKey     = "access"
-	credentialKey = "credential/" // followed by the ID of a participant, viewer or knock
-	subjectKey    = "subject/"    // likewise
-	admissionKey  = "admission/"  // likewise
-)
-
-func (a *accessRecord) code(c *plain.Coder) {
-	plain.Int(c, &a.links)
-	plain.Int(c, &a.meeting.firstEpoch)
-	plain.Int(c, &a.meeting.lastEpoch)
-	plain.Int(c, &a.meeting.phase)
-	plain.Int(c, &a.meeting.endsAtMs)
+var accessFields = []checkpointField{
+	declareRoomField("access", asAccessRecord, func(r *room) *roomAccess { return &r.admission.access }),
+	declareField("credential/", asCredential, visitCredentials, locateSelf),
+	declareField("subject/", asText[string](), visitCredentials, func(c *credential.Credential) *string { return &c.Subject }),
+	declareField("admission/", asAdmission, visitCredentials, func(c *credential.Credential) *credential.Admission { return &c.Admission }),
+	deriveOnRestore(deriveMissingAdmissions),
 }
 
 // visitCredentials calls visit for every session, viewer and knock, and for the recording. It may change the credential.
-func (a *roomAccess) visitCredentials(visit func(id string, c *credential.Credential)) {
-	r := a.room
+func visitCredentials(r *room, visit func(id string, c *credential.Credential)) {
 	for _, sess := range r.seated {
 		visit(string(sess.participant), &sess.principal.credential)
 	}
@@ -35,64 +26,29 @@ func (a *roomAccess) visitCredentials(visit func(id string, c *credential.Creden
 			visit(string(id), &v.credential)
 		}
 	}
-	for _, k := range r.lobby.queue.Knockers() {
-		c := a.knocks[k.Knock]
-		visit(k.Knock, &c)
-		a.knocks[k.Knock] = c
-	}
+	var c credential.Credential
+	r.lobby.queue.Visit(func(knock string, _ *lobby.Entry) {
+		c = r.admission.access.knocks[knock]
+		visit(knock, &c)
+		r.admission.access.knocks[knock] = c
+	})
 	if starter := r.starter.principal; starter != nil {
-		visit(starterExtension, &starter.credential)
+		visit("recording-starter", &starter.credential)
 	}
 }
 
-// capture adds the state to the extensions of a checkpoint.
-func (a *roomAccess) capture(extensions map[string]string) {
-	write := func(key string, code func(*plain.Coder)) {
-		w := plain.NewWriter(nil)
-		code(w)
-		extensions[key] = string(w.Bytes())
-	}
-	if a.loaded {
-		write(accessKey, a.code)
-	}
-	a.visitCredentials(func(id string, c *credential.Credential) {
-		if *c != (credential.Credential{Admission: c.Admission}) {
-			write(credentialKey+id, c.Code)
-		}
-		if c.Subject != "" {
-			extensions[subjectKey+id] = c.Subject
-		}
-		if admission := c.Admission.Format(); admission != "" {
-			extensions[admissionKey+id] = admission
-		}
-	})
-}
-
-// restore reads what capture wrote. The sessions, viewers and knocks are restored already.
-func (a *roomAccess) restore(extensions map[string]string) {
-	read := func(key string, code func(*plain.Coder)) bool {
-		state, ok := extensions[key]
-		r := plain.NewReader([]byte(state))
-		if ok {
-			code(r)
-		}
-		return ok && r.End() == nil
-	}
-	a.loaded = read(accessKey, a.code)
-	a.visitCredentials(func(id string, c *credential.Credential) {
-		read(credentialKey+id, c.Code)
-		c.Subject, c.Admission = extensions[subjectKey+id], credential.ParseAdmission(extensions[admissionKey+id])
-	})
-	for _, sess := range a.room.seated {
+// deriveMissingAdmissions completes the credentials from the checkpoint of an earlier release.
+func deriveMissingAdmissions(r *room) {
+	for _, sess := range r.seated {
 		p := &sess.principal
 		if p.deriveLineage(sess.since); p.credential.Admission.AtMs == 0 && sess.broadcast == nil {
 			p.credential.Admission = deriveAdmission(p.pass.Holder, sess.since.UnixMilli())
 			p.credential.Admission.User = p.findUser()
 		}
 	}
-	a.visitCredentials(func(_ string, c *credential.Credential) {
+	visitCredentials(r, func(_ string, c *credential.Credential) {
 		if c.Subject != "" && c.Admission.AtMs == 0 { // a viewer or knock of release 1.1.0
-			c.Admission = credential.Admission{User: c.Subject, AtMs: a.room.admission.removals.GetNextTime(c.Subject, time.Now())}
+			c.Admission = credential.Admission{User: c.Subject, AtMs: r.admission.removals.GetNextTime(c.Subject, time.Now())}
 		}
 	})
 }

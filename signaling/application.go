@@ -12,12 +12,6 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Checkpoint extensions.
-const (
-	applicationExtension        = "application"
-	applicationSessionExtension = "application/" // followed by a participant ID
-)
-
 // The web client selects its text by this message, and by the prefix in refuseApplicationToken.
 func refuseOutsider() *wire.Error {
 	return refuse(wire.Forbidden, "the room admits only the tokens of its application", "join through the application that created the room")
@@ -150,14 +144,8 @@ func (a *roomAdmission) admitApplication(ctx context.Context, p *Principal) *wir
 	return refusal
 }
 
-// captureApplication adds the room's application and the sessions' permissions to a checkpoint.
-// roomGuard.restore and restoration.restoreSession read them. The room's lock is held.
-func (a *roomAdmission) captureApplication(extensions map[string]string) {
-	if a.guard.origin.application == "" {
-		return
-	}
-	extensions[applicationExtension] = a.guard.origin.application
-	for _, sess := range a.room.seated {
-		extensions[applicationSessionExtension+string(sess.participant)] = sess.principal.application.Encode()
-	}
+// applicationFields follow guardFields, which have the room's application.
+var applicationFields = []checkpointField{
+	declareSessionField("application/", asApplicationSession, func(s *Session) **apptoken.Session { return &s.principal.application }).
+		limitTo(func(r *room) bool { return r.admission.guard.origin.application != "" }),
 }

@@ -1,14 +1,10 @@
 package signaling
 
 import (
-	"encoding/json"
 	"slices"
 
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
-
-// callerVideoExtension is followed by a participant ID.
-const callerVideoExtension = "caller-video "
 
 // callerVideo is the last report of a telephone's gateway, or nil. A report is never modified.
 type callerVideo struct{ report *wire.CallerVideo }
@@ -40,15 +36,6 @@ func (r videoReport) execute() (wire.Reply, *wire.Error) {
 	return &wire.TelephoneVideoOK{}, nil
 }
 
-func (v callerVideo) capture(extensions map[string]string, participant string) {
-	if v.report != nil {
-		text, _ := json.Marshal(v.report) // it has only strings and numbers
-		extensions[callerVideoExtension+participant] = string(text)
-	}
-}
-
-func (v *callerVideo) restore(extensions map[string]string, participant string) {
-	if text, ok := extensions[callerVideoExtension+participant]; ok && json.Unmarshal([]byte(text), &v.report) != nil {
-		v.report = nil
-	}
+var callerVideoFields = []checkpointField{
+	declareSessionField("caller-video ", omitZero(asJSON[*wire.CallerVideo]()), func(s *Session) **wire.CallerVideo { return &s.media.video.report }),
 }

@@ -8,9 +8,6 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// callResumptionExtension is followed by a participant ID.
-const callResumptionExtension = "call-resumption "
-
 // callResumption lets a call that moves to another gateway keep its host's admission
 // (docs/reference/e2ee-protocol.md#telephones).
 type callResumption struct {
@@ -43,12 +40,6 @@ func (p *Principal) resumeAdmission(r *room, join *wire.Join) {
 	}
 }
 
-func (c callResumption) capture(extensions map[string]string, participant string) {
-	if c.supported {
-		extensions[callResumptionExtension+participant] = ""
-	}
-}
-
-func (c *callResumption) restore(extensions map[string]string, participant string) {
-	_, c.supported = extensions[callResumptionExtension+participant]
+var callResumptionFields = []checkpointField{
+	declareField("call-resumption ", asFlag, visitCapable, func(s *Session) *bool { return &s.principal.resumption.supported }),
 }

@@ -13,9 +13,6 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// callMemberExtension is followed by a participant ID.
-const callMemberExtension = "call-member/"
-
 // roomChat handles the chat requests of one room. The room's lock guards its state.
 type roomChat struct {
 	room         *room
@@ -27,17 +24,12 @@ type roomChat struct {
 	archivers    map[*Session]int64 // see wire.Participant.ArchivesSince
 }
 
-// capture adds the state that earlier releases lack to the extensions of a checkpoint.
-func (c *roomChat) capture(extensions map[string]string) {
-	c.polls.capture(extensions)
-	c.history.capture(c.room.admission.policy, extensions)
-	c.log.CaptureArchivable(extensions)
-	for _, sess := range c.room.seated {
-		if member := sess.principal.callMember; member != "" {
-			extensions[callMemberExtension+string(sess.participant)] = member
-		}
-	}
+var chatFields = []checkpointField{
+	declareField("archivable/", asArchivable, visitMessages, locateSelf),
+	declareSessionField("call-member/", asText[string](), func(s *Session) *string { return &s.principal.callMember }),
 }
+
+func visitMessages(r *room, visit func(string, *chat.Message)) { r.chat.log.Visit(visit) }
 
 func (c *roomChat) announceArchiving(sess *Session) (wire.Reply, *wire.Error) {
 	if refusal := sess.limitRoomEvents(); refusal != nil {

@@ -2,18 +2,10 @@ package signaling
 
 import (
 	"maps"
-	"strconv"
-	"strings"
 
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/internal/chat"
 	"github.com/sotto-edge/sotto/signaling/wire"
-)
-
-// Checkpoint extensions.
-const (
-	historyExtension  = "history"
-	positionExtension = "history.position/" // followed by a participant ID or a poll ID
 )
 
 // historyFilter keeps earlier messages and polls from the sessions that joined while the room hid its
@@ -48,35 +40,15 @@ func (f *historyFilter) markPosition(r *room, id string) {
 		polls[p.ID] = true
 	}
 	maps.DeleteFunc(*f, func(known string, _ int64) bool { return r.members[sfu.ParticipantID(known)] == nil && !polls[known] })
-	f.setPosition(id, r.chat.log.MarkPosition())
-}
-
-func (f *historyFilter) setPosition(id string, position int64) {
 	if *f == nil {
 		*f = historyFilter{}
 	}
-	(*f)[id] = position
+	(*f)[id] = r.chat.log.MarkPosition()
 }
 
-// capture adds the setting and the positions to the extensions of a checkpoint.
-func (f historyFilter) capture(policy Door, extensions map[string]string) {
-	if policy.History != "" {
-		extensions[historyExtension] = string(policy.History)
-	}
-	for id, position := range f {
-		extensions[positionExtension+id] = strconv.FormatInt(position, 10)
-	}
-}
-
-func (f *historyFilter) restore(policy *Door, extensions map[string]string) {
-	policy.History = wire.ChatHistory(extensions[historyExtension])
-	for key, value := range extensions {
-		if id, ok := strings.CutPrefix(key, positionExtension); ok {
-			if position, err := strconv.ParseInt(value, 10, 64); err == nil {
-				f.setPosition(id, position)
-			}
-		}
-	}
+var historyFields = []checkpointField{
+	declareRoomField("history", asText[wire.ChatHistory](), func(r *room) *wire.ChatHistory { return &r.admission.policy.History }),
+	declareMap("history.position/", asDecimal, func(r *room) *historyFilter { return &r.chat.history }),
 }
 
 // withholdChatKeys returns a group's event for a room that hides its history. It also drops the keys

@@ -15,7 +15,8 @@ import (
 // survives an upgrade, and writes it where it suffices, so that a node that has not been upgraded
 // yet can be a standby.
 //
-// To change the format (this file, roomstate.go, or a Code method in signaling/internal):
+// New state needs no new version: see roomFields. To change the positional part (this file,
+// roomstate.go, or a Code method in signaling/internal):
 //  1. Raise checkpointVersion, at most once per release.
 //  2. Code the new field under `if !c.Before(N)`, where N is the new version. Delete the conditions
 //     that only an unreadable version needs. Make roomState.chooseVersion return N if the field

@@ -210,6 +210,7 @@ func TestCheckpointStaysWithinItsLimit(t *testing.T) {
 // end without a leak.
 func FuzzCheckpoint(f *testing.F) {
 	f.Add(readGolden(f, checkpointVersion, "bin"))
+	f.Add(readTestdata(f, "checkpoint-fields.bin"))
 	f.Add(encodeEnvelope(envelope{version: checkpointVersion, room: "r"}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		c := NewCheckpoint(b)

@@ -2,72 +2,24 @@ package signaling
 
 import (
 	"bytes"
+	"errors"
+	"maps"
 	"os"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	labmust "github.com/sotto-edge/sotto/internal/lab/must"
-	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
-	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
-	"github.com/sotto-edge/sotto/signaling/internal/poll"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
-
-// exportEveryField returns a checkpoint with all named fields. No real meeting has them all, so most are set directly.
-func exportEveryField(p *nodePair) []byte {
-	ann := p.encrypting("Ann", true)
-	_, task := ann.requestLink()
-	must[*wire.E2EECommitOK](ann, &wire.E2EECommit{Task: task.Task, Commit: "commit", ViewerKey: keyOfEpoch2})
-	must[*wire.SetDoorOK](ann, &wire.SetDoor{Door: wire.Door{Lobby: true}})
-	for _, name := range []string{"Colleague", "Guest"} {
-		p.connect().ask(&wire.Knock{Version: 1, Token: p.joinToken(false), Name: name})
-	}
-	synctest.Wait()
-	r := p.meeting().room
-	sess := r.member(ann.join.Participant)
-	r.mu.Lock()
-	a, e, knocks := &r.admission, &r.encryption, r.lobby.queue.Knockers()
-	r.speakers[mainRoom] = ann.join.Participant
-	a.guard.origin, a.guard.allowed = roomOrigin{true, "example.org", "app"}, wire.Guard{Viewers: true}
-	a.guard.approvals = map[string]time.Time{"holder": time.Now().Add(time.Minute)}
-	a.policy.Colleagues, a.policy.History = wire.ColleaguesAdmit, wire.HistoryHidden
-	a.owner.account, a.merge.cutOffRegion, a.merge.cutOffAtMs = "u_owner", "region", 1234
-	r.lobby.queue.SetAccount(knocks[0].Knock, "u_colleague", "example.org", true)
-	r.lobby.queue.MarkUnencrypted(knocks[1].Knock)
-	c := credential.Credential{
-		Lineages: [4]grant.Lineage{{Account: "u_ann", Device: "device", IssuedAt: 5}}, Links: 6, Subject: "subject",
-		Admission: credential.Admission{Person: "person", User: "user", AtMs: 7, Region: "region", CutOff: true},
-	}
-	a.access.knocks[knocks[0].Knock] = c
-	r.starter.set(Principal{Account: "u_ann", pass: Pass{ID: "pass"}, credential: c})
-	r.chat.history = historyFilter{ann.join.Participant: 0, "poll": 1}
-	long := poll.Entry{Author: "author", Sealed: strings.Repeat("x", 33000)} // two exceed one value
-	r.chat.polls.set = poll.Set{{Entry: long, ID: "poll", Name: "Ann", Votes: []poll.Entry{long}}}
-	sess.principal.application = &apptoken.Session{Application: "app", TokenID: "token", Permissions: wire.Permissions{Chat: true, ReadChat: true}}
-	sess.principal.callMember, sess.principal.rejoinedWith, sess.resumeID = "member", "rejoin", 8
-	sess.principal.resumption.supported, sess.principal.wrapsV2 = true, true
-	sess.media.video.report = &wire.CallerVideo{Codecs: []string{"vp8"}, MaxPixels: 9}
-	e.fallback.withheld[sess], e.fallback.deferred[sess] = true, []string{"t_1", "t_2"}
-	e.fallback.cleanAt[sess] = time.Now().Add(group.CiphertextDrain / 2)
-	e.connector = newConnector(r, ConnectorAssignment{Room: r.id, Participant: "p_connector", Sponsor: ann.join.Participant})
-	e.connector.proof = connectorProof{kept: true, text: "proof"}
-	r.mu.Unlock()
-	defer func() { // nothing runs this connector
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		e.connector = nil
-	}()
-	must[*wire.ChatOK](ann, &wire.Chat{Sealed: "sealed", Archivable: true})
-	return p.export(sfu.Copy).Expose()
-}
 
 // rewriteCheckpoint restores a room, and returns its fields and its encoded state before anything has run in it.
 func rewriteCheckpoint(t *testing.T, e envelope) (fields []string, state []byte) {
@@ -87,15 +39,8 @@ func rewriteCheckpoint(t *testing.T, e envelope) (fields []string, state []byte)
 	return fields, state
 }
 
-// The golden files are exportEveryField as release d8ad9129 wrote and restored it. They never change.
+// The golden files have every field of release d8ad9129, as it wrote and restored them. They never change.
 func TestReleasedFieldsKeepTheirBytes(t *testing.T) {
-	if *updateCheckpoint {
-		var b []byte
-		inBubble(t, nil, func(_ *testing.T, p *nodePair) { b = exportEveryField(p) })
-		fields, _ := rewriteCheckpoint(t, labmust.Get(readEnvelope(b))(t))
-		labmust.Succeed(t, os.WriteFile("testdata/checkpoint-fields.bin", b, 0o644))
-		labmust.Succeed(t, os.WriteFile("testdata/checkpoint-fields.txt", []byte(strings.Join(fields, "\n")+"\n"), 0o644))
-	}
 	e := labmust.Get(readEnvelope(readTestdata(t, "checkpoint-fields.bin")))(t)
 	fields, state := rewriteCheckpoint(t, e)
 	for line := range strings.Lines(string(readTestdata(t, "checkpoint-fields.txt"))) {
@@ -111,4 +56,103 @@ func TestReleasedFieldsKeepTheirBytes(t *testing.T) {
 func readTestdata(t testing.TB, name string) []byte {
 	t.Helper()
 	return labmust.Get(os.ReadFile("testdata/" + name))(t)
+}
+
+// setKey returns a checkpoint with one entry of its fieldMap added or replaced.
+func setKey(t *testing.T, b []byte, key, value string) Checkpoint {
+	t.Helper()
+	now, e, w := time.Now(), labmust.Get(readEnvelope(b))(t), plain.NewWriter(nil)
+	st := labmust.Get(readRoomState(e.state, e.version, now))(t)
+	st.fields[key] = value
+	st.code(w, e.version, now)
+	e.state = w.Bytes()
+	return NewCheckpoint(encodeEnvelope(e))
+}
+
+func TestUnknownOptionalFieldIsSkipped(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, p *nodePair) {
+		ann := p.member("Ann", true)
+		p.failOver(setKey(t, p.replicate().Expose(), "#future/p_1", "value"))
+		ann.follow()
+		if bytes.Contains(p.export(sfu.Copy).Expose(), []byte("#future")) {
+			t.Error("the node passes on state that it does not keep up to date")
+		}
+	})
+}
+
+func TestUnknownRequiredFieldIsRefused(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, p *nodePair) {
+		p.member("Ann", true)
+		known := p.export(sfu.Copy)
+		later := setKey(t, known.Expose(), "#!future/p_1", "value")
+		_, importErr := NewHandovers(p.other).Import(t.Context(), later)
+		standby := labmust.Get(NewHandovers(p.other).Import(t.Context(), known))(t) // the refusal has left no copy
+		defer standby.Close()
+		for _, err := range []error{importErr, standby.Update(t.Context(), later)} {
+			if !errors.Is(err, ErrCheckpoint) || !strings.Contains(err.Error(), `required field "!future/"`) {
+				t.Errorf("got %v, want a refusal that names the field", err)
+			}
+		}
+	})
+}
+
+func TestRequiredFieldNeedsItsOwnDeclaration(t *testing.T) {
+	r := newRoom(&Service{}, "room")
+	r.metadata, r.seated = "value", []*Session{{participant: "p_1", resumeID: 1}}
+	declared := []checkpointField{
+		declareRoomField(requiredMark+"key", asText[string](), func(r *room) *string { return &r.metadata }),
+		declareRoomField(requiredMark+"keys", asText[string](), func(r *room) *string { return &r.metadata }),
+		declareSessionField(requiredMark+"key/", asJSON[int64](), func(s *Session) *int64 { return &s.resumeID }),
+	}
+	m := fieldMap{}
+	for _, f := range declared {
+		f.capture(r, fieldSlot{values: m, name: f.name})
+	}
+	labmust.Succeed(t, m.checkRequired(declared))
+	for i, f := range declared {
+		if m.checkRequired(slices.Delete(slices.Clone(declared), i, i+1)) == nil {
+			t.Errorf("accepted without %s", f.name)
+		}
+	}
+}
+
+func TestFieldNamesDoNotOverlap(t *testing.T) {
+	for i, f := range roomFields {
+		if strings.Contains(strings.TrimSuffix(f.name, "/"), "/") {
+			t.Errorf("%q has a slash before its end", f.name)
+		}
+		if f.name != "" && slices.ContainsFunc(roomFields[:i], func(g checkpointField) bool { return g.name == f.name }) {
+			t.Errorf("%q is declared twice", f.name)
+		}
+	}
+}
+
+func TestLayoutsOfRelease110AreRead(t *testing.T) {
+	r := newRoom(&Service{}, "room")
+	fieldMap{"#cut-off": "1", "#owner": " space former", "#colleagues": string(wire.ColleaguesAdmit)}.restore(r)
+	a := &r.admission
+	if record, ok := a.removals.Find("former"); !ok || record.Cause != removal.Cause(grant.MembershipEnded) {
+		t.Errorf("the former member has the record %+v", record)
+	}
+	if a.merge.cutOffAtMs == 0 || a.policy.Door != (wire.Door{Lobby: true, Space: "space"}) {
+		t.Errorf("cut off at %d, with the policy %+v", a.merge.cutOffAtMs, a.policy)
+	}
+}
+
+// FuzzCheckpointField replaces one value, and so reaches the layouts without having to keep the lengths
+// around it valid. The room must restore, and write a state that can be read again.
+func FuzzCheckpointField(f *testing.F) {
+	golden := readTestdata(f, "checkpoint-fields.bin")
+	e := labmust.Get(readEnvelope(golden))(f)
+	fields := labmust.Get(readRoomState(e.state, e.version, time.Now()))(f).fields
+	keys := slices.Sorted(maps.Keys(fields))
+	const limit = 1000
+	for i, key := range keys {
+		f.Add(uint8(i), fields[key][:min(len(fields[key]), limit)])
+	}
+	f.Fuzz(func(t *testing.T, i uint8, value string) {
+		c := setKey(t, golden, keys[int(i)%len(keys)], value[:min(len(value), limit)])
+		_, state := rewriteCheckpoint(t, labmust.Get(readEnvelope(c.Expose()))(t))
+		labmust.Get(readRoomState(state, e.version, time.Now()))(t)
+	})
 }

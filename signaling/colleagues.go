@@ -10,13 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-const (
-	botPrefix = "b_" // of the account ID of a bot
-
-	// Checkpoint extensions.
-	colleaguesExtension   = "colleagues"
-	knockAccountExtension = "knock.account/" // followed by a knock ID; the domain and the account ID
-)
+const botPrefix = "b_" // of the account ID of a bot
 
 // colleagueRules lets the signed-in users of a room's organization, or the members of its space, skip its
 // lobby. It is valid while the room's lock is held.
@@ -75,26 +69,14 @@ func (c colleagueRules) listWaiting() []lobby.Entry {
 	return entries
 }
 
-// capture adds the setting and the accounts of waiting clients to the extensions of a checkpoint.
-func (c colleagueRules) capture(extensions map[string]string) {
-	if setting := c.policy.Colleagues; setting != "" {
-		extensions[colleaguesExtension] = string(setting)
-	}
-	for _, e := range c.listWaiting() {
-		if e.Account != "" {
-			extensions[knockAccountExtension+e.Knock] = e.Domain + " " + e.Account
-		}
-	}
-}
-
-// restore reads what capture wrote. The lobby and the guard are restored already.
-func (c colleagueRules) restore(extensions map[string]string) {
-	c.policy.Colleagues = wire.ColleagueAdmission(extensions[colleaguesExtension])
-	for _, e := range c.listWaiting() {
-		if domain, account, ok := strings.Cut(extensions[knockAccountExtension+e.Knock], " "); ok {
-			c.queue.SetAccount(e.Knock, account, domain, c.includes(account, domain))
-		}
-	}
+// colleagueFields follow guardFields, which have the organization.
+var colleagueFields = []checkpointField{
+	declareRoomField("colleagues", asText[wire.ColleagueAdmission](), func(r *room) *wire.ColleagueAdmission { return &r.admission.policy.Colleagues }),
+	declareField("knock.account/", asKnockAccount, visitKnocks, locateSelf),
+	deriveOnRestore(func(r *room) {
+		c := r.admission.getColleagueRules()
+		c.queue.Visit(func(_ string, e *lobby.Entry) { e.Colleague = c.includes(e.Account, e.Domain) })
+	}),
 }
 
 // mergePolicy returns the admission policy after a host's request.

@@ -17,14 +17,14 @@ func TestColleaguesSurviveACheckpoint(t *testing.T) {
 		}
 		return r
 	}
-	before, after, extensions := newWaitingRoom(), newWaitingRoom(), map[string]string{}
+	before, after := newWaitingRoom(), newWaitingRoom()
 	before.admission.policy.Colleagues = wire.ColleaguesAdmit
-	before.lobby.queue.SetAccount("colleague", "u_1", "example.org", true)
-	before.lobby.queue.SetAccount("bot", "b_2", "example.org", false)
-	before.lobby.queue.SetAccount("outsider", "u_3", "example.net", false)
-	before.admission.getColleagueRules().capture(extensions)
+	accounts := map[string][2]string{"colleague": {"u_1", "example.org"}, "bot": {"b_2", "example.org"}, "outsider": {"u_3", "example.net"}}
+	before.lobby.queue.Visit(func(knock string, e *lobby.Entry) {
+		e.Account, e.Domain, e.Colleague = accounts[knock][0], accounts[knock][1], knock == "colleague"
+	})
+	captureFields(before).restore(after)
 	restored := after.admission.getColleagueRules()
-	restored.restore(extensions)
 	if got := restored.listWaiting(); len(got) != 4 || !slices.Equal(got, before.admission.getColleagueRules().listWaiting()) || !restored.admits("u_1", "example.org") {
 		t.Errorf("restored %+v with the policy %+v", got, after.admission.policy)
 	}

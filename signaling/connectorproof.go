@@ -2,8 +2,6 @@ package signaling
 
 import "context"
 
-const connectorProofExtension = "connector-proof"
-
 // provingSession is a ConnectorSession whose credential has a certificate.
 type provingSession interface {
 	// KeyPackageWithProof is KeyPackage. It also returns the credential's proof, which is the previous
@@ -34,12 +32,7 @@ func (c *roomConnector) requestKeyPackage(ctx context.Context) (string, error) {
 	return keyPackage, err
 }
 
-func (p connectorProof) capture(extensions map[string]string) {
-	if p.kept {
-		extensions[connectorProofExtension] = p.text
-	}
-}
-
-func (p *connectorProof) restore(extensions map[string]string) {
-	p.text, p.kept = extensions[connectorProofExtension]
+var connectorFields = []checkpointField{
+	declareRoomField("connector-proof", asConnectorProof, func(r *room) *connectorProof { return &r.encryption.connector.proof }).
+		limitTo(func(r *room) bool { return r.encryption.connector != nil }),
 }

@@ -12,8 +12,6 @@ import (
 const (
 	// recordingCause is the key of the fallback that a recording causes. Other keys are participant IDs.
 	recordingCause = "recording"
-	// treeExtension is the checkpoint extension with the shape of the ratchet tree.
-	treeExtension = "tree"
 	// plaintextWait bounds awaitPlaintext. It exceeds the time in which a group falls back.
 	plaintextWait = 6 * time.Second
 )
@@ -37,6 +35,18 @@ type roomEncryption struct {
 	// unrecorded lists the tracks that the recorder cannot read, normally because they have not followed
 	// the fallback yet. It is not in a checkpoint, since a takeover starts a new recording.
 	unrecorded []wire.UnrecordedTrack
+}
+
+var encryptionFields = []checkpointField{
+	declareRoomField("tree", asTree, func(r *room) *group.Tree { return &r.encryption.group.Tree }).limitTo(hasGroup),
+}
+
+func hasGroup(r *room) bool { return r.encryption.group != nil }
+
+func visitCapable(r *room, visit func(string, *Session)) {
+	for participant, sess := range r.encryption.capable {
+		visit(participant, sess)
+	}
 }
 
 // Send implements group.Outbox.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -165,45 +164,16 @@ func writeRoomState(r *room, sizeHint int, now time.Time) (state []byte, version
 // for each session, and the size of all those.
 func captureRoom(r *room, logBytes int) (*roomState, int) {
 	st := &roomState{
-		closed: r.closed, speakers: r.speakers, recording: r.recording, metadata: r.metadata, group: r.encryption.group,
+		closed: r.closed, fields: captureFields(r), recording: r.recording, metadata: r.metadata, group: r.encryption.group,
 		lobby: r.lobby.queue, chat: r.chat.log, restrictions: r.chat.restrictions, decisions: r.lobby.decisions,
 		reactions: r.reactions.board, breakouts: r.breakouts.set, broadcast: r.broadcast.state,
 		sessions: slices.Grow(getSessionList(), len(r.seated)),
-	}
-	st.extensions = map[string]string{}
-	r.admission.guard.capture(st.extensions)
-	r.admission.captureApplication(st.extensions)
-	r.admission.access.capture(st.extensions)
-	r.admission.owner.capture(st.extensions)
-	r.admission.merge.capture(st.extensions)
-	r.starter.capture(st.extensions)
-	r.admission.getColleagueRules().capture(st.extensions)
-	r.chat.capture(st.extensions)
-	r.broadcast.link.capture(st.extensions)
-	r.encryption.fallback.save(st.extensions)
-	for participant, sess := range r.encryption.capable {
-		sess.principal.resumption.capture(st.extensions, participant)
-	}
-	for _, sess := range r.seated {
-		sess.media.video.capture(st.extensions, string(sess.participant))
-		if sess.resumeID != 0 {
-			st.extensions[resumeExtension+string(sess.participant)] = strconv.FormatInt(sess.resumeID, 10)
-		}
-		if sess.principal.rejoinedWith != "" {
-			st.extensions[rejoinedExtension+string(sess.participant)] = sess.principal.rejoinedWith
-		}
-	}
-	if st.group != nil {
-		if tree := st.group.Tree.Encode(); tree != "" {
-			st.extensions[treeExtension] = tree
-		}
 	}
 	if r.admission.loaded {
 		st.admission = &r.admission.policy
 	}
 	if c := r.encryption.connector; c != nil {
 		st.connector = &connectorState{participant: c.Participant, sponsor: c.Sponsor, recording: c.recording, dismissed: c.isDismissed() || c.failed}
-		c.proof.capture(st.extensions)
 	}
 	if a := r.broadcast.audience; a != nil {
 		for _, v := range a.viewers {

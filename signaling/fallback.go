@@ -4,22 +4,14 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-const (
-	// lateSenderPoll is how often a room checks whether its late senders have followed a fallback.
-	lateSenderPoll = 100 * time.Millisecond
-
-	// Checkpoint extensions, each followed by a participant ID.
-	withheldExtension = "withheld/"
-	deferredExtension = "deferred/"
-	drainExtension    = "drain/"
-)
+// lateSenderPoll is how often a room checks whether its late senders have followed a fallback.
+const lateSenderPoll = 100 * time.Millisecond
 
 // roomFallback tracks the senders of a room that have not followed a fallback: those that withhold
 // their media until their user agrees, and late ones that may still encrypt. A receiver without
@@ -157,32 +149,8 @@ func (f *roomFallback) retrySubscriptions(subscriber *Session) {
 	f.room.output.requestCheckpoint()
 }
 
-// save adds the state to the extensions of a checkpoint.
-func (f *roomFallback) save(extensions map[string]string) {
-	for sess, withheld := range f.withheld {
-		if withheld {
-			extensions[withheldExtension+string(sess.participant)] = "1"
-		}
-	}
-	for sess, tracks := range f.deferred {
-		extensions[deferredExtension+string(sess.participant)] = strings.Join(tracks, " ")
-	}
-	for sess, at := range f.cleanAt {
-		if left := time.Until(at); left > 0 {
-			extensions[drainExtension+string(sess.participant)] = left.String()
-		}
-	}
-}
-
-// restore reads what save has written. The caller then calls startPolling.
-func (f *roomFallback) restore(extensions map[string]string) {
-	for _, sess := range f.room.seated {
-		f.withheld[sess] = extensions[withheldExtension+string(sess.participant)] != ""
-		if tracks := strings.Fields(extensions[deferredExtension+string(sess.participant)]); len(tracks) > 0 {
-			f.deferred[sess] = tracks
-		}
-		if left, err := time.ParseDuration(extensions[drainExtension+string(sess.participant)]); err == nil {
-			f.cleanAt[sess] = time.Now().Add(min(left, group.CiphertextDrain))
-		}
-	}
+var fallbackFields = []checkpointField{
+	declareSessionMap("withheld/", asDigitFlag, func(r *room) map[*Session]bool { return r.encryption.fallback.withheld }),
+	declareSessionMap("deferred/", asWords, func(r *room) map[*Session][]string { return r.encryption.fallback.deferred }),
+	declareSessionMap("drain/", asDrainDeadline, func(r *room) map[*Session]time.Time { return r.encryption.fallback.cleanAt }),
 }

@@ -128,7 +128,7 @@ func TestEveryFieldHasACheckpointDecision(t *testing.T) {
 				if slices.Contains(carried, f.Name) {
 					visit(f.Type)
 				} else if !slices.Contains(local, f.Name) {
-					t.Errorf("%s.%s: add it to the checkpoint (see checkpointVersion) or not, and say which in checkpointFields", typ, f.Name)
+					t.Errorf("%s.%s: add it to the checkpoint (see roomFields) or not, and say which in checkpointFields", typ, f.Name)
 				}
 			}
 			for _, name := range slices.Concat(carried, local) {

@@ -5,8 +5,6 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -207,51 +205,20 @@ func (g *roomGuard) setAllowed(ctx context.Context, sess *Session, q *wire.SetGu
 	return &wire.SetGuardOK{}, nil
 }
 
-// The guard's keys among the extensions of a checkpoint.
-const (
-	guardedKey      = "guard"
-	organizationKey = "organization"
-	publishersKey   = "guard.publishers"
-	viewersKey      = "guard.viewers"
-	knockKey        = "guard.knock/"    // followed by a knock ID
-	approvalKey     = "guard.approval/" // followed by a holder; the expiry in Unix nanoseconds
-)
-
-// capture adds the guard's state to the extensions of a checkpoint.
-func (g *roomGuard) capture(extensions map[string]string) {
-	if g.origin.organization != "" {
-		extensions[organizationKey] = g.origin.organization
-	}
-	if !g.origin.guarded {
-		return
-	}
-	extensions[guardedKey] = "true"
-	extensions[publishersKey], extensions[viewersKey] = strconv.FormatBool(g.allowed.Publishers), strconv.FormatBool(g.allowed.Viewers)
-	for _, k := range g.room.lobby.queue.Knockers() {
-		if k.Unencrypted {
-			extensions[knockKey+k.Knock] = ""
-		}
-	}
-	for holder, expiry := range g.approvals {
-		extensions[approvalKey+holder] = strconv.FormatInt(expiry.UnixNano(), 10)
-	}
+var guardFields = []checkpointField{
+	declareRoomField("organization", asText[string](), func(r *room) *string { return &r.admission.guard.origin.organization }),
+	declareRoomField("application", asText[string](), func(r *room) *string { return &r.admission.guard.origin.application }),
+	declareRoomField("guard", omitZero(asBool), func(r *room) *bool { return &r.admission.guard.origin.guarded }),
+	declareRoomField("guard.publishers", asBool, func(r *room) *bool { return &r.admission.guard.allowed.Publishers }).limitTo(isGuarded),
+	declareRoomField("guard.viewers", asBool, func(r *room) *bool { return &r.admission.guard.allowed.Viewers }).limitTo(isGuarded),
+	declareField("guard.knock/", asFlag, visitKnocks, func(e *lobby.Entry) *bool { return &e.Unencrypted }).limitTo(isGuarded),
+	declareMap("guard.approval/", asUnixNano, func(r *room) *map[string]time.Time { return &r.admission.guard.approvals }).limitTo(isGuarded),
+	deriveOnRestore(func(r *room) {
+		g := &r.admission.guard
+		g.organization.Store(new(g.origin.organization))
+		// Without an origin, load asks the database, because the checkpoint may be from a release that knows none.
+		g.loaded, g.restored = g.origin != roomOrigin{}, true
+	}),
 }
 
-// restore reads what capture wrote. The lobby is restored already. Without an origin, load asks the
-// database, because the checkpoint may be from a release that knows none.
-func (g *roomGuard) restore(extensions map[string]string) {
-	g.origin = roomOrigin{extensions[guardedKey] == "true", extensions[organizationKey], extensions[applicationExtension]}
-	g.organization.Store(new(g.origin.organization))
-	g.loaded, g.restored = g.origin != roomOrigin{}, true
-	g.allowed = wire.Guard{Publishers: extensions[publishersKey] == "true", Viewers: extensions[viewersKey] == "true"}
-	g.approvals = map[string]time.Time{}
-	for key, value := range extensions {
-		if knock, ok := strings.CutPrefix(key, knockKey); ok {
-			g.room.lobby.queue.MarkUnencrypted(knock)
-		} else if holder, ok := strings.CutPrefix(key, approvalKey); ok {
-			if expiry, err := strconv.ParseInt(value, 10, 64); err == nil {
-				g.approvals[holder] = time.Unix(0, expiry)
-			}
-		}
-	}
-}
+func isGuarded(r *room) bool { return r.admission.guard.origin.guarded }

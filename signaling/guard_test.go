@@ -1,12 +1,9 @@
 package signaling
 
 import (
-	"maps"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/sfu"
-	"github.com/sotto-edge/sotto/signaling/internal/coding"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -173,20 +170,4 @@ func TestGuardSurvivesAMove(t *testing.T) {
 		}
 		must[*wire.AdmitOK](host, &wire.Admit{Refuse: true})
 	})
-}
-
-// A release without extensions reads and writes the speakers as one map.
-func TestExtensionsPassThroughAnOlderRelease(t *testing.T) {
-	sent := &roomState{speakers: map[string]string{"": "p_1"}, extensions: map[string]string{guardedKey: "true"}}
-	w := plain.NewWriter(nil)
-	sent.codeSpeakers(w)
-	var speakers map[string]string
-	coding.Map(plain.NewReader(w.Bytes()), &speakers, plain.Text[string])
-	w = plain.NewWriter(nil)
-	coding.Map(w, &speakers, plain.Text[string])
-	var got roomState
-	got.codeSpeakers(plain.NewReader(w.Bytes()))
-	if !maps.Equal(got.speakers, sent.speakers) || !maps.Equal(got.extensions, sent.extensions) {
-		t.Errorf("speakers %v, extensions %v", got.speakers, got.extensions)
-	}
 }

@@ -309,3 +309,5 @@ func (lb *roomLobby) sendEvent(l *Link, seq int64, e wire.Event) {
 		l.push(body.Frame(nil, seq))
 	}
 }
+
+func visitKnocks(r *room, visit func(string, *lobby.Entry)) { r.lobby.queue.Visit(visit) }

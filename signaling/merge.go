@@ -6,8 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
@@ -17,9 +15,6 @@ import (
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
-
-// cutOffExtension has the region and the time of roomMerge.markCutOff. In release 1.1.0 it is "1".
-const cutOffExtension = "cut-off"
 
 // roomMerge gives a meeting the rules that the other side of a partition had
 // (docs/design/failover.md#merging-two-meetings). It does nothing on a node without a region.
@@ -234,21 +229,11 @@ func (m *roomMerge) mergeEncryption(ctx context.Context, stored EncryptionPolicy
 	return refusal
 }
 
-func (m *roomMerge) capture(extensions map[string]string) {
-	if m.cutOffAtMs != 0 {
-		extensions[cutOffExtension] = m.cutOffRegion + " " + strconv.FormatInt(m.cutOffAtMs, 10)
-	}
-}
-
-// restore reads what capture wrote. The policy is restored already.
-func (m *roomMerge) restore(extensions map[string]string) {
-	if region, at, ok := strings.Cut(extensions[cutOffExtension], " "); ok {
-		m.cutOffRegion = region
-		m.cutOffAtMs, _ = strconv.ParseInt(at, 10, 64) // without a time, the site's admissions are void
-	} else if region != "" {
-		m.cutOffAtMs = time.Now().UnixMilli()
-	}
-	if len(m.room.admission.removals.ListSides()) > 0 { // the checkpoint may have caught a merge halfway
-		m.found = 1
-	}
+var mergeFields = []checkpointField{
+	declareRoomField("cut-off", asCutOff, func(r *room) *roomMerge { return &r.admission.merge }),
+	deriveOnRestore(func(r *room) {
+		if len(r.admission.removals.ListSides()) > 0 { // the checkpoint may have caught a merge halfway
+			r.admission.merge.found = 1
+		}
+	}),
 }

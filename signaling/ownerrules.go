@@ -14,8 +14,6 @@ import (
 )
 
 const (
-	// ownerExtension is the checkpoint extension with the account and the space.
-	ownerExtension = "owner"
 	// invitedPrefix starts the Pass.ID of a non-member whom a host has admitted to a space's meeting.
 	// Every checkpoint format has that ID.
 	invitedPrefix = "i"
@@ -229,20 +227,8 @@ func (o *ownerRules) findEnd(p *Principal) grant.Cause {
 	return ""
 }
 
-// capture adds the owner to the extensions of a checkpoint. The next node reads the members itself.
-func (o *ownerRules) capture(extensions map[string]string) {
-	if o.account != "" || o.space != "" {
-		extensions[ownerExtension] = o.account + " " + o.space
-	}
-}
-
-// restore reads what capture wrote. The admission policy is restored already.
-func (o *ownerRules) restore(extensions map[string]string) {
-	if fields := strings.Split(extensions[ownerExtension], " "); len(fields) >= 2 {
-		o.account, o.space = fields[0], fields[1]
-		for _, holder := range fields[2:] { // release 1.1.0 keeps the former members here
-			o.room.admission.removals.record(removal.Record{Key: holder, Cause: removal.Cause(grant.MembershipEnded), AtMs: time.Now().UnixMilli()})
-		}
-		o.restrictPolicy()
-	}
+// ownerFields follow colleagueFields, whose setting a space overrides. The next node reads the members itself.
+var ownerFields = []checkpointField{
+	declareRoomField("owner", asOwner, func(r *room) *ownerRules { return &r.admission.owner }),
+	deriveOnRestore(func(r *room) { r.admission.owner.restrictPolicy() }),
 }

@@ -4,18 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"math"
 	"slices"
 	"strconv"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/signaling/internal/poll"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
-
-// pollsExtension, followed by an index, is a piece of the encoded polls in a checkpoint.
-const pollsExtension = "polls/"
 
 // Limits of a text after JSON escaping, which can make it six times as long. They keep the reply to
 // poll.list within the send queue of a connection.
@@ -161,27 +156,8 @@ func (rp *roomPolls) sendToReaders(sender *Session, pollID string, describe func
 	}
 }
 
-// capture adds the polls to the extensions of a checkpoint, in pieces that fit plain.Text.
-func (rp *roomPolls) capture(extensions map[string]string) {
-	if len(rp.set) == 0 {
-		return
-	}
-	w := plain.NewWriter(nil)
-	rp.set.Code(w)
-	for i, piece := range slices.Collect(slices.Chunk(w.Bytes(), math.MaxUint16)) {
-		extensions[pollsExtension+strconv.Itoa(i)] = string(piece)
-	}
-}
-
-func (rp *roomPolls) restore(extensions map[string]string) {
-	var encoded []byte
-	for i := 0; extensions[pollsExtension+strconv.Itoa(i)] != ""; i++ {
-		encoded = append(encoded, extensions[pollsExtension+strconv.Itoa(i)]...)
-	}
-	r := plain.NewReader(encoded)
-	if rp.set.Code(r); r.End() != nil {
-		rp.set = nil
-	}
+var pollFields = []checkpointField{
+	declareRoomField("polls/", asPolls, func(r *room) *poll.Set { return &r.chat.polls.set }),
 }
 
 func convertPollError(err error) *wire.Error {

@@ -18,8 +18,9 @@ import (
 // other mark of that.
 const cutOffPrefix = "c_"
 
-// rejoinedExtension is followed by a participant ID, and has the ID of the token with which it rejoined.
-const rejoinedExtension = "rejoined/"
+var rejoinFields = []checkpointField{
+	declareSessionField("rejoined/", asText[string](), func(s *Session) *string { return &s.principal.rejoinedWith }),
+}
 
 // roomRejoins gives newcomers their admissions, and continues earlier ones from rejoin tokens.
 type roomRejoins struct{ room *room }

@@ -6,10 +6,8 @@ import (
 	"encoding/binary"
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -43,33 +41,24 @@ func newRestoration(s *Service, id string, st *roomState, endpoints map[sfu.Part
 	for i, b := range st.bodies {
 		x.bodies[i] = wire.NewBody(bytes.Clone(b)) // copied, so that one event does not keep the whole checkpoint in memory
 	}
-	r.closed, r.speakers, r.recording, r.metadata = st.closed, st.speakers, st.recording, st.metadata
+	r.closed, r.recording, r.metadata = st.closed, st.recording, st.metadata
 	if st.admission != nil {
 		r.admission.loaded = true
 		r.admission.applyPolicy(*st.admission)
 	}
 	r.lobby.queue, r.lobby.decisions = st.lobby, st.decisions
-	r.admission.guard.restore(st.extensions)
-	r.admission.getColleagueRules().restore(st.extensions)
 	r.chat.log, r.chat.restrictions = st.chat, st.restrictions
-	r.chat.log.RestoreArchivable(st.extensions)
-	r.chat.polls.restore(st.extensions)
-	r.chat.history.restore(&r.admission.policy, st.extensions)
 	r.reactions.board, r.breakouts.set, r.broadcast.state = st.reactions, st.breakouts, st.broadcast
 	for i := range st.sessions {
 		x.restoreSession(&st.sessions[i])
 	}
 	x.restoreViewers()
-	r.starter.restore(st.extensions)
-	r.admission.access.restore(st.extensions)
-	r.admission.merge.restore(st.extensions)
+	x.restoreGroup()
+	st.fields.restore(r)
 	if r.starter.principal == nil && r.recording.Active { // from an earlier release
 		r.starter.noteState(r.recording)
 	}
-	r.admission.owner.restore(st.extensions)
-	x.restoreGroup()
-	r.encryption.fallback.restore(st.extensions)
-	x.lost = append(x.lost, r.broadcast.link.restore(st.extensions)...)
+	x.lost = append(x.lost, r.broadcast.link.finishRestore()...)
 	r.users = 1 + len(r.seated) + r.lobby.queue.Len()
 	if x.audience != nil {
 		r.users += len(x.audience.viewers)
@@ -98,13 +87,7 @@ func (x *restoration) restoreSession(s *sessionState) {
 	sess := newSession(r, s.principal, s.name, s.client, s.remote)
 	sess.id, sess.participant, sess.resume, sess.since = s.id, s.participant, s.resume, s.since
 	sess.direct, sess.breakoutID, sess.captions.languages, sess.captions.reads, sess.seated = s.direct, s.breakoutID, s.languages, s.reads, true
-	sess.principal.application = apptoken.DecodeSession(x.state.extensions[applicationSessionExtension+string(s.participant)])
-	sess.principal.callMember = x.state.extensions[callMemberExtension+string(s.participant)]
-	sess.principal.resumption.restore(x.state.extensions, string(s.participant))
-	sess.resumeID, _ = strconv.ParseInt(x.state.extensions[resumeExtension+string(s.participant)], 10, 64) // 0 if it is missing
-	sess.principal.rejoinedWith = x.state.extensions[rejoinedExtension+string(s.participant)]
 	m := &sess.media
-	m.video.restore(x.state.extensions, string(s.participant))
 	m.dataAllowed, m.data, m.offer, m.offerSeq, m.answered = s.dataAllowed, s.data, s.offer, s.offerSeq, s.answered
 	for _, t := range s.tracks {
 		m.addTrack(&t)
@@ -176,14 +159,12 @@ func (x *restoration) restoreGroup() {
 			e.capable[id] = sess
 		}
 	}
-	e.group.Tree.Restore(x.state.extensions[treeExtension])
 	// Other causes belong to joins and recordings that had not started; their clients ask again.
 	group.Resume(e.group, e, groupExtension, func(cause string) bool {
 		return r.members[sfu.ParticipantID(cause)] != nil || cause == recordingCause && r.recording.Active
 	})
 	if s := x.state.connector; s != nil {
 		e.connector = newConnector(r, ConnectorAssignment{Room: r.id, Participant: s.participant, Sponsor: s.sponsor})
-		e.connector.proof.restore(x.state.extensions)
 		if e.connector.recording = s.recording; s.dismissed {
 			e.connector.dismiss()
 		}

@@ -17,13 +17,13 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-const (
-	// claimsSessionPrefix starts the ID of a session whose resume token names its admission and its meeting.
-	// The random part of an ID has no digit 1.
-	claimsSessionPrefix = "s_1"
-	// resumeExtension is followed by a participant ID, and has Session.resumeID.
-	resumeExtension = "resume/"
-)
+// claimsSessionPrefix starts the ID of a session whose resume token names its admission and its meeting.
+// The random part of an ID has no digit 1.
+const claimsSessionPrefix = "s_1"
+
+var resumeFields = []checkpointField{
+	declareSessionField("resume/", omitZero(asDecimal), func(s *Session) *int64 { return &s.resumeID }),
+}
 
 func hasResumeClaims(session string) bool { return strings.HasPrefix(session, claimsSessionPrefix) }
 

@@ -1,6 +1,7 @@
 package signaling
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -21,12 +22,11 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// roomState is the signaling state in a checkpoint; see checkpointVersion before changing it. For
+// roomState is the signaling state in a checkpoint; new state goes into roomFields instead. For
 // an export it shares memory with the room, and is written under the room's lock.
 type roomState struct {
 	closed       bool
-	speakers     map[string]string
-	extensions   map[string]string // see codeSpeakers
+	fields       fieldMap
 	recording    wire.RecordingState
 	metadata     string
 	admission    *Door        // nil until loaded
@@ -118,7 +118,7 @@ func (st *roomState) code(c *plain.Coder, version int, now time.Time) {
 	c.SetVersion(version)
 	c.UseVarints()
 	c.Bool(&st.closed)
-	st.codeSpeakers(c)
+	coding.Map(c, (*map[string]string)(&st.fields), plain.Text[string])
 	c.Bool(&st.recording.Active)
 	plain.Int(c, &st.recording.Since)
 	plain.Text(c, &st.recording.By)
@@ -248,7 +248,7 @@ func readRoomState(b []byte, version int, now time.Time) (*roomState, error) {
 	st.code(r, version, now)
 	err := r.End()
 	if err == nil {
-		err = st.validate()
+		err = cmp.Or(st.fields.checkRequired(roomFields), st.validate())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCheckpoint, err)

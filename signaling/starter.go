@@ -3,14 +3,10 @@ package signaling
 import (
 	"context"
 	"log/slog"
-	"strings"
 
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
-
-// starterExtension has the starter's account and the ID of its rejoin token. It is also the ID of its credential.
-const starterExtension = "recording-starter"
 
 // recordingStarter remembers who started a room's recording, also after that host has left, so that the
 // recording ends when the host is removed or revoked. The room's lock guards it.
@@ -71,15 +67,7 @@ func (s *recordingStarter) stopRecording(ctx context.Context, starter *Principal
 	}
 }
 
-func (s *recordingStarter) capture(extensions map[string]string) {
-	if s.principal != nil {
-		extensions[starterExtension] = s.principal.pass.ID + " " + s.principal.Account
-	}
-}
-
-// restore precedes roomAccess.restore, which adds the credential.
-func (s *recordingStarter) restore(extensions map[string]string) {
-	if passID, account, ok := strings.Cut(extensions[starterExtension], " "); ok {
-		s.principal = &Principal{Account: account, pass: Pass{ID: passID}}
-	}
+// starterFields precede accessFields, which add the credential.
+var starterFields = []checkpointField{
+	declareRoomField("recording-starter", asStarter, func(r *room) **Principal { return &r.starter.principal }),
 }

@@ -29,22 +29,9 @@ func (l *Log) Code(c *plain.Coder) {
 // Code writes the restrictions to a checkpoint, or reads them.
 func (r *Restrictions) Code(c *plain.Coder) { coding.Map(c, &r.disabled, (*plain.Coder).Bool) }
 
-// archivableExtension is followed by a message ID. Its value is the message's user.
-const archivableExtension = "archivable/"
-
-// CaptureArchivable adds the archivable messages to the extensions of a checkpoint.
-func (l *Log) CaptureArchivable(extensions map[string]string) {
-	for _, m := range l.messages {
-		if m.Archivable {
-			extensions[archivableExtension+m.ID] = m.User
-		}
-	}
-}
-
-// RestoreArchivable is the inverse of CaptureArchivable.
-func (l *Log) RestoreArchivable(extensions map[string]string) {
+// Visit calls visit for each message. It may set the fields that Code leaves out.
+func (l *Log) Visit(visit func(id string, m *Message)) {
 	for i := range l.messages {
-		m := &l.messages[i]
-		m.User, m.Archivable = extensions[archivableExtension+m.ID]
+		visit(l.messages[i].ID, &l.messages[i])
 	}
 }

@@ -59,17 +59,10 @@ func (q *Queue) Remove(knock string) (Entry, bool) {
 	return e, true
 }
 
-// MarkUnencrypted notes that a waiting client has no end-to-end encryption. Code leaves that out.
-func (q *Queue) MarkUnencrypted(knock string) {
-	if i := q.index(knock); i >= 0 {
-		q.entries[i].Unencrypted = true
-	}
-}
-
-// SetAccount sets the account of a waiting client. Code leaves that out.
-func (q *Queue) SetAccount(knock, account, domain string, colleague bool) {
-	if i := q.index(knock); i >= 0 {
-		q.entries[i].Account, q.entries[i].Domain, q.entries[i].Colleague = account, domain, colleague
+// Visit calls visit for each waiting client. It may set the fields that Code leaves out.
+func (q *Queue) Visit(visit func(knock string, e *Entry)) {
+	for i := range q.entries {
+		visit(q.entries[i].Knock, &q.entries[i])
 	}
 }
 
