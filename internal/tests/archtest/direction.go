@@ -130,6 +130,8 @@ func findBrokenRule(f *File, from, to component, target string) string {
 		return unless(to.layer == domain || to.name == "cluster", "cmd connects features, except that all may import the cluster")
 	case f.Dir == "internal/turn/coturn" && target == "control/config": // it converts one to the other
 		return ""
+	case f.Path == "sfu/example_test.go" && target == "signaling/sdp": // it is an application, and its clients need SDP
+		return ""
 	case to.layer == feature:
 		return unless(f.Dir == "client/messaging" && slices.Contains(messagingFormats, target), "a domain may not import a feature")
 	}
