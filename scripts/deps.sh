@@ -95,6 +95,7 @@ while read -r -u 3 name source path; do
   case $source in
     conda:*) micromamba create -q -y -p "$PWD/${path%/bin/*}" -c conda-forge "${source#conda:}" ;;
     npm:*) npm install --prefix "${path%/node_modules/*}" --no-audit --no-fund "${source#npm:}" ;;
+    script:*) "scripts/${source#script:}" "$path" ;;
     debootstrap) bootstrap_debian "$path" ;;
     debootstrap:*) bootstrap_debian "$path" ",${source#debootstrap:}" ;;
   esac || echo "deps: cannot install $name ($source); its tests are skipped, or fail with CI=true" >&2
