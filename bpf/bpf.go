@@ -6,7 +6,8 @@
 //
 // Guarantees:
 //   - Nothing is pinned. However the process exits, its programs, maps and links are removed and
-//     packets take their normal path again.
+//     packets take their normal path again. Before Linux 6.6, a killed process leaves a clsact filter
+//     that passes every packet on, and that the next start removes.
 //   - The objects run on all little-endian architectures, including amd64 and arm64.
 //
 // The package holds no policy: turn/relay decides which flows exist and how they are routed. `make

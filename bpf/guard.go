@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/cilium/ebpf"
-	"github.com/cilium/ebpf/link"
+
+	"github.com/sotto-edge/sotto/internal/bpf/tc"
 )
 
 // GuardConfig is what a Guard is made of.
@@ -26,8 +27,9 @@ const mediaShare = 10
 // Interfaces and Close may be called from one goroutine at a time, the rest from any until Close.
 type Guard struct {
 	objects guardObjects
+	program tc.Program
 	packet  time.Duration // that one packet takes of a stranger's time
-	links   map[int]link.Link
+	links   map[int]tc.Attachment
 }
 
 // NewGuard loads the guard. It drops nothing until it is attached, and has a port to guard.
@@ -41,12 +43,15 @@ func NewGuard(cfg GuardConfig) (*Guard, error) {
 	} {
 		spec.Maps[name].MaxEntries = uint32(most)
 	}
-	g := &Guard{packet: time.Second / time.Duration(cfg.Rate), links: map[int]link.Link{}}
+	g := &Guard{packet: time.Second / time.Duration(cfg.Rate), links: map[int]tc.Attachment{}}
 	if err := spec.Variables["burst_time"].Set(uint64(g.packet) * uint64(cfg.Burst-1)); err != nil {
 		return nil, fmt.Errorf("bpf: configure packet filter: %w", err)
 	}
 	if err := spec.LoadAndAssign(&g.objects, nil); err != nil {
 		return nil, fmt.Errorf("bpf: load packet filter: %w", err)
+	}
+	if g.program, err = tc.Prepare(g.objects.GuardTcx, tc.Hook{First: true}); err != nil {
+		return nil, errors.Join(fmt.Errorf("bpf: load packet filter: %w", err), g.objects.Close())
 	}
 	// By number, the latter counts. The first is there so that a network of IPv6 which has the mapped addresses in it, "::/0", has none of IPv4.
 	for verdict, networks := range [][]netip.Prefix{{netip.PrefixFrom(netip.IPv4Unspecified(), 0)}, cfg.Allow, cfg.Deny} {
@@ -71,7 +76,7 @@ func (g *Guard) Attach(index int) error {
 	if g.links[index] != nil {
 		return nil
 	}
-	l, err := link.AttachTCX(link.TCXOptions{Interface: index, Program: g.objects.GuardTcx, Attach: ebpf.AttachTCXIngress, Anchor: link.Head()})
+	l, err := g.program.Attach(index)
 	if err != nil {
 		return fmt.Errorf("bpf: attach packet filter to interface %d: %w", index, err)
 	}
@@ -150,7 +155,7 @@ func (g *Guard) Verdicts() (map[string]uint64, error) {
 
 // Close takes the guard off all interfaces. It may be called twice.
 func (g *Guard) Close() error {
-	if err := errors.Join(detach(g.links), g.objects.Close()); err != nil {
+	if err := errors.Join(detach(g.links), g.program.Close(), g.objects.Close()); err != nil {
 		return fmt.Errorf("bpf: close packet filter: %w", err)
 	}
 	return nil

@@ -10,6 +10,8 @@ import (
 
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/link"
+
+	"github.com/sotto-edge/sotto/internal/bpf/tc"
 )
 
 // Key is the 5-tuple by which packets of a flow come in, in one direction.
@@ -41,8 +43,9 @@ type Traffic struct{ Packets, Bytes uint64 }
 // Relay is the relay in the kernel. Its methods may be called from one goroutine at a time.
 type Relay struct {
 	objects relayObjects
-	links   map[int]link.Link // by tcx
-	early   map[int]link.Link // by XDP
+	program tc.Program
+	links   map[int]tc.Attachment // by tcx or clsact
+	early   map[int]tc.Attachment // by XDP
 }
 
 // NewRelay loads the relay for as many keys. It relays nothing until it is attached.
@@ -59,21 +62,25 @@ func newRelay(keys, neighbors int) (*Relay, error) {
 	spec.Maps["flows"].MaxEntries = uint32(keys)
 	spec.Maps["traffic"].MaxEntries = uint32(keys)
 	spec.Maps["neighbours"].MaxEntries = uint32(neighbors + 1)
-	r := &Relay{links: map[int]link.Link{}, early: map[int]link.Link{}}
+	r := &Relay{links: map[int]tc.Attachment{}, early: map[int]tc.Attachment{}}
 	if err := spec.LoadAndAssign(&r.objects, nil); err != nil {
 		return nil, fmt.Errorf("bpf: load relay: %w", err)
+	}
+	if r.program, err = tc.Prepare(r.objects.RelayTcx, tc.Hook{}); err != nil {
+		return nil, errors.Join(fmt.Errorf("bpf: load relay: %w", err), r.objects.Close())
 	}
 	return r, nil
 }
 
-// Attach lets the relay see what comes in by an interface, by tcx. It does so once, however often it is called.
+// Attach lets the relay see what comes in by an interface, by tcx or, before Linux 6.6, by clsact.
+// It does so once, however often it is called.
 func (r *Relay) Attach(index int) error {
 	if r.links[index] != nil {
 		return nil
 	}
-	l, err := link.AttachTCX(link.TCXOptions{Interface: index, Program: r.objects.RelayTcx, Attach: ebpf.AttachTCXIngress})
+	l, err := r.program.Attach(index)
 	if err != nil {
-		return fmt.Errorf("bpf: attach relay (TCX) to interface %d: %w", index, err)
+		return fmt.Errorf("bpf: attach relay to interface %d: %w", index, err)
 	}
 	r.links[index] = l
 	return nil
@@ -92,7 +99,7 @@ func (r *Relay) AttachEarly(index int, own [6]byte) error {
 	if err != nil {
 		return fmt.Errorf("bpf: attach relay (XDP) to interface %d: %w", index, err)
 	}
-	r.early[index] = l
+	r.early[index] = tc.Link{Link: l}
 	return nil
 }
 
@@ -103,17 +110,9 @@ func (r *Relay) Prune() {
 }
 
 // prune closes links of programs that are attached nowhere.
-func prune(links map[int]link.Link) {
+func prune(links map[int]tc.Attachment) {
 	for index, l := range links {
-		var at uint32
-		if info, err := l.Info(); err == nil {
-			if tcx := info.TCX(); tcx != nil {
-				at = tcx.Ifindex
-			} else if xdp := info.XDP(); xdp != nil {
-				at = xdp.Ifindex
-			}
-		}
-		if at != uint32(index) {
+		if !l.IsAttached() {
 			_ = l.Close()
 			delete(links, index)
 		}
@@ -221,14 +220,14 @@ func tally(m *ebpf.Map, names []string) (map[string]uint64, error) {
 
 // Close takes the relay off all interfaces and gives its maps back. It may be called twice.
 func (r *Relay) Close() error {
-	if err := errors.Join(detach(r.early), detach(r.links), r.objects.Close()); err != nil {
+	if err := errors.Join(detach(r.early), detach(r.links), r.program.Close(), r.objects.Close()); err != nil {
 		return fmt.Errorf("bpf: close relay: %w", err)
 	}
 	return nil
 }
 
 // detach closes all links.
-func detach(links map[int]link.Link) (err error) {
+func detach(links map[int]tc.Attachment) (err error) {
 	for index, l := range links {
 		err = errors.Join(err, l.Close())
 		delete(links, index)

@@ -154,7 +154,11 @@ static __always_inline enum verdict dig(struct __sk_buff *skb, struct packet *p)
 		__builtin_memcpy(&p->key.local, &v6.daddr, sizeof(struct addr));
 		next = v6.nexthdr;
 		at += sizeof(v6);
-		for (int i = 0; next == IPPROTO_HOPOPTS || next == IPPROTO_ROUTING || next == IPPROTO_DSTOPTS || next == IPPROTO_FRAGMENT; i++) {
+		/* The verifier of Linux 6.1 rejects the loop that clang makes of this. */
+#pragma unroll
+		for (int i = 0; i <= MOST_HEADERS; i++) {
+			if (next != IPPROTO_HOPOPTS && next != IPPROTO_ROUTING && next != IPPROTO_DSTOPTS && next != IPPROTO_FRAGMENT)
+				break;
 			if (i == MOST_HEADERS)
 				return OPTIONS;
 			if (bpf_skb_load_bytes(skb, at, &more, sizeof(more)))

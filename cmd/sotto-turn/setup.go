@@ -10,7 +10,9 @@ import (
 	"golang.org/x/term"
 
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/feature/turnserver"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver/relaysetup"
 )
 
@@ -35,6 +37,10 @@ func (c setupStart) Run(env cli.Environment) error {
 	cfg := relaysetup.Config{
 		Host: c.Host, Application: c.For, Coturn: c.Coturn, Certificate: tlscert.Files{Cert: c.Cert, Key: c.Key},
 		MediaPorts: c.MediaPorts, Set: c.Set, Stdout: env.Out, Stderr: env.Err,
+		CanStartEngine: func(relay config.Config) bool {
+			relay.TURN.Enabled = true // this program relays whatever the key says
+			return turnserver.ExamineEngine(relay).Name != ""
+		},
 	}
 	if in, ok := env.In.(*os.File); ok && term.IsTerminal(int(in.Fd())) {
 		cfg.Confirm = func(question string) bool {

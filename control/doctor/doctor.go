@@ -412,7 +412,7 @@ func steering(s Steering) Line {
 
 // turnEngine says who relays; no line without a relay.
 func turnEngine(e *Engine) Line {
-	const allow = "run it with CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON, on Linux 6.6 or later, with an address on an Ethernet interface"
+	const allow = "run it with CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON, on Linux 6.1 or later (before 6.6, with turn.engine set to tcx), with an address on an Ethernet interface"
 	switch {
 	case e == nil:
 		return Line{}

@@ -69,14 +69,14 @@ func (c conntrack) lookUp(local, remote netip.AddrPort) tracking {
 	if local.Addr().Is6() {
 		source = ctaIPv6Src
 	}
-	addresses := attribute(attribute(nil, source, local.Addr().AsSlice()), source+1, remote.Addr().AsSlice())
-	ports := attribute(nil, ctaProtoNum, []byte{unix.IPPROTO_UDP})
-	ports = attribute(ports, ctaProtoSrcPort, binary.BigEndian.AppendUint16(nil, local.Port()))
-	ports = attribute(ports, ctaProtoDstPort, binary.BigEndian.AppendUint16(nil, remote.Port()))
-	tuple := attribute(attribute(nil, unix.NLA_F_NESTED|ctaTupleIP, addresses), unix.NLA_F_NESTED|ctaTupleProto, ports)
+	addresses := netlink.AppendAttribute(netlink.AppendAttribute(nil, source, local.Addr().AsSlice()), source+1, remote.Addr().AsSlice())
+	ports := netlink.AppendAttribute(nil, ctaProtoNum, []byte{unix.IPPROTO_UDP})
+	ports = netlink.AppendAttribute(ports, ctaProtoSrcPort, binary.BigEndian.AppendUint16(nil, local.Port()))
+	ports = netlink.AppendAttribute(ports, ctaProtoDstPort, binary.BigEndian.AppendUint16(nil, remote.Port()))
+	tuple := netlink.AppendAttribute(netlink.AppendAttribute(nil, unix.NLA_F_NESTED|ctaTupleIP, addresses), unix.NLA_F_NESTED|ctaTupleProto, ports)
 	header := []byte{familyOf(local.Addr()), unix.NFNETLINK_V0, 0, 0} // struct nfgenmsg
 
-	m, err := c.netlink.ask(conntrackGet, conntrackNew, 0, attribute(header, unix.NLA_F_NESTED|ctaTupleOrig, tuple))
+	m, err := c.netlink.ask(conntrackGet, conntrackNew, 0, netlink.AppendAttribute(header, unix.NLA_F_NESTED|ctaTupleOrig, tuple))
 	if err != nil || len(m.Data) < len(header) {
 		return untracked
 	}

@@ -39,6 +39,8 @@ type Kernel struct {
 	next       uint32   // slot never used
 	limit      uint32
 	stats      Stats // but for the levels
+
+	xdpRefusals map[uint32]xdpRefusal // by interface index
 }
 
 // placed is a flow that the engine was told of.
@@ -57,7 +59,7 @@ func NewTCX(flows int) (*Kernel, error) { return newKernel(flows, false) }
 func NewXDP(flows int) (*Kernel, error) { return newKernel(flows, true) }
 
 func newKernel(flows int, early bool) (*Kernel, error) {
-	e := &Kernel{flows: map[Flow]*placed{}, limit: uint32(2 * flows)}
+	e := &Kernel{flows: map[Flow]*placed{}, limit: uint32(2 * flows), xdpRefusals: map[uint32]xdpRefusal{}}
 	if err := e.open(early); err != nil {
 		return nil, errors.Join(err, e.Close())
 	}
@@ -435,11 +437,37 @@ func (e *Kernel) attach(index uint32) error {
 	}
 	d.seen, d.refused = true, e.kernel.Attach(int(index))
 	if d.refused == nil && e.neighbours != nil {
-		if err := e.kernel.AttachEarly(int(index), d.address); err != nil {
-			d.refused = fmt.Errorf("%w: %w", ErrDriver, err)
-		}
+		d.refused = e.attachXDP(index, d)
 	}
 	return d.refused
+}
+
+// xdpRefusal is a driver's answer at one MTU.
+type xdpRefusal struct {
+	mtu uint32
+	err error
+}
+
+// attachXDP asks a driver that has refused again only at another MTU, because drivers write each refusal
+// to the kernel log.
+func (e *Kernel) attachXDP(index uint32, d *device) error {
+	if r := e.xdpRefusals[index]; r.mtu == d.mtu {
+		return r.err
+	}
+	delete(e.xdpRefusals, index)
+	err := e.kernel.AttachEarly(int(index), d.address)
+	if err == nil {
+		return nil
+	}
+	invalid := errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ERANGE)
+	if invalid && d.mtu > 1500 {
+		err = fmt.Errorf("the MTU of %d is probably too large for it; try 1500: %w", d.mtu, err)
+	}
+	err = fmt.Errorf("%w: %w", ErrDriver, err)
+	if invalid || errors.Is(err, unix.EOPNOTSUPP) { // other causes pass, such as a predecessor's program
+		e.xdpRefusals[index] = xdpRefusal{d.mtu, err}
+	}
+	return err
 }
 
 // displace takes both directions out. Deleting what may not be there fails for no reason that a second attempt would mend.

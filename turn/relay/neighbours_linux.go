@@ -47,9 +47,9 @@ func newNeighbours(kernel *bpf.Relay, r *routes, most int) (*neighbours, error) 
 		return nil, err
 	}
 	n := &neighbours{kernel: kernel, routes: r, family: a, rows: map[hop]uint32{}, next: 1, most: uint32(most)}
-	m, err := a.ask(unix.GENL_ID_CTRL, unix.GENL_ID_CTRL, 0, attribute([]byte{unix.CTRL_CMD_GETFAMILY, 1, 0, 0}, unix.CTRL_ATTR_FAMILY_NAME, []byte("netdev\x00")))
+	m, err := a.ask(unix.GENL_ID_CTRL, unix.GENL_ID_CTRL, 0, netlink.AppendAttribute([]byte{unix.CTRL_CMD_GETFAMILY, 1, 0, 0}, unix.CTRL_ATTR_FAMILY_NAME, []byte("netdev\x00")))
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("relay: query network device features: %w", err), a.close())
+		return nil, errors.Join(fmt.Errorf("relay: query network device features (XDP needs Linux 6.3): %w", err), a.close())
 	}
 	for kind, value := range netlink.Attributes(m.Data[4:]) {
 		if kind == unix.CTRL_ATTR_FAMILY_ID && len(value) >= 2 {
@@ -114,7 +114,7 @@ func (n *neighbours) refresh(h hop) {
 
 // transmits says whether a device takes frames from XDP. Where it does not, they would be lost without a word.
 func (n *neighbours) transmits(index uint32) bool {
-	body := attribute([]byte{netdevGet, 1, 0, 0}, netdevIndex, binary.NativeEndian.AppendUint32(nil, index))
+	body := netlink.AppendAttribute([]byte{netdevGet, 1, 0, 0}, netdevIndex, binary.NativeEndian.AppendUint32(nil, index))
 	m, err := n.family.ask(n.netdev, n.netdev, 0, body)
 	if err != nil || len(m.Data) < 4 {
 		return false
@@ -133,7 +133,7 @@ func (n *neighbours) resolve(h hop) (address [6]byte, ok bool) {
 	message := func(flags byte) []byte { // struct ndmsg
 		b := []byte{familyOf(h.addr), 0, 0, 0}
 		b = binary.NativeEndian.AppendUint32(b, h.at)
-		return attribute(append(b, 0, 0, flags, 0), unix.NDA_DST, h.addr.AsSlice())
+		return netlink.AppendAttribute(append(b, 0, 0, flags, 0), unix.NDA_DST, h.addr.AsSlice())
 	}
 	m, err := n.routes.ask(unix.RTM_GETNEIGH, unix.RTM_NEWNEIGH, 0, message(0))
 	if err != nil || len(m.Data) < unix.SizeofNdMsg {

@@ -76,13 +76,6 @@ func (a *asker) ask(request, answer, flags uint16, body []byte) (*syscall.Netlin
 	}
 }
 
-// attribute appends an attribute, whose value is filled up to a multiple of four bytes.
-func attribute(b []byte, kind uint16, value []byte) []byte {
-	b = binary.NativeEndian.AppendUint16(b, uint16(unix.SizeofRtAttr+len(value)))
-	b = append(binary.NativeEndian.AppendUint16(b, kind), value...)
-	return append(b, make([]byte, -len(value)&3)...)
-}
-
 func number(b []byte) uint32 {
 	if len(b) < 4 {
 		return 0

@@ -52,7 +52,7 @@ var ErrFull = fmt.Errorf("%w: the flow table is full", ErrUnsupported)
 var ErrInterface = fmt.Errorf("%w: its network interface is unavailable", ErrUnsupported)
 
 // ErrDriver is that a driver has no XDP: what comes in by its interface is relayed by tcx.
-var ErrDriver = errors.New("relay: the network driver does not support XDP")
+var ErrDriver = errors.New("relay: the network driver refused XDP")
 
 // Stats is what an engine in the kernel says of itself: int is a level of now, uint64 counts since the start.
 type Stats struct {

@@ -57,7 +57,7 @@ func familyOf(a netip.Addr) byte {
 func (r *routes) find(from, to netip.Addr) (bpf.Way, error) {
 	bits := byte(to.BitLen())
 	body := []byte{familyOf(to), bits, bits, 0, 0, 0, 0, 0, 0, 0, 0, 0} // struct rtmsg
-	body = attribute(attribute(body, unix.RTA_DST, to.AsSlice()), unix.RTA_SRC, from.AsSlice())
+	body = netlink.AppendAttribute(netlink.AppendAttribute(body, unix.RTA_DST, to.AsSlice()), unix.RTA_SRC, from.AsSlice())
 	m, err := r.ask(unix.RTM_GETROUTE, unix.RTM_NEWROUTE, 0, body)
 	if err != nil {
 		return bpf.Way{}, fmt.Errorf("%w: %w", errNoWay, err)

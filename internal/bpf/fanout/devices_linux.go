@@ -8,10 +8,9 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/cilium/ebpf"
-	"github.com/cilium/ebpf/link"
 	"golang.org/x/sys/unix"
 
+	"github.com/sotto-edge/sotto/internal/bpf/tc"
 	"github.com/sotto-edge/sotto/internal/net/netlink"
 )
 
@@ -21,7 +20,7 @@ var plainKinds = []string{"", "bond", "bridge", "macvlan", "team", "tun", "veth"
 
 // devices keeps the sampling and ICMP programs on the Ethernet devices that have an address.
 type devices struct {
-	programs *fanoutPrograms
+	icmp, sample tc.Program
 
 	mu       sync.Mutex
 	attached map[int]attachment // by interface index
@@ -30,15 +29,10 @@ type devices struct {
 
 type attachment struct {
 	name         string
-	icmp, sample link.Link
+	icmp, sample tc.Attachment
 }
 
 func (a attachment) close() error { return errors.Join(a.sample.Close(), a.icmp.Close()) }
-
-// attachFirst runs a program before those of other software, which may end the chain.
-func attachFirst(program *ebpf.Program, device int, hook ebpf.AttachType) (link.Link, error) {
-	return link.AttachTCX(link.TCXOptions{Program: program, Interface: device, Attach: hook, Anchor: link.Head()})
-}
 
 func (d *devices) reconcile() {
 	d.mu.Lock()
@@ -67,11 +61,11 @@ func (d *devices) reconcile() {
 }
 
 func (d *devices) attach(index int, name string) error {
-	icmp, err := attachFirst(d.programs.FanOutIcmp, index, ebpf.AttachTCXIngress)
+	icmp, err := d.icmp.Attach(index)
 	if err != nil {
 		return err
 	}
-	sample, err := attachFirst(d.programs.FanOutSample, index, ebpf.AttachTCXEgress)
+	sample, err := d.sample.Attach(index)
 	if err != nil {
 		return errors.Join(err, icmp.Close())
 	}
@@ -121,9 +115,9 @@ func findDevices() (map[int]string, error) {
 			continue
 		}
 		index, attributes := binary.NativeEndian.Uint32(m.Data[4:]), m.Data[unix.SizeofIfInfomsg:]
-		kind := findAttribute(findAttribute(attributes, unix.IFLA_LINKINFO), unix.IFLA_INFO_KIND)
+		kind := netlink.FindAttribute(netlink.FindAttribute(attributes, unix.IFLA_LINKINFO), unix.IFLA_INFO_KIND)
 		if addressed[index] && slices.Contains(plainKinds, unix.ByteSliceToString(kind)) {
-			names[int(index)] = unix.ByteSliceToString(findAttribute(attributes, unix.IFLA_IFNAME))
+			names[int(index)] = unix.ByteSliceToString(netlink.FindAttribute(attributes, unix.IFLA_IFNAME))
 		}
 	}
 	return names, nil
@@ -135,13 +129,4 @@ func dumpTable(request int) ([]syscall.NetlinkMessage, error) {
 		return nil, err
 	}
 	return syscall.ParseNetlinkMessage(b)
-}
-
-func findAttribute(attributes []byte, wanted uint16) []byte {
-	for kind, value := range netlink.Attributes(attributes) {
-		if kind&^unix.NLA_F_NESTED == wanted {
-			return value
-		}
-	}
-	return nil
 }

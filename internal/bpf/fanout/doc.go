@@ -4,7 +4,7 @@
 // Start with [Open].
 //
 // Guarantees:
-//   - Nothing is pinned and no device is created. However the process exits, nothing remains.
+//   - Nothing is pinned and no device is created. However the process exits, the programs stop running.
 //   - The programs act only on this process's sockets, and pass all other packets on unchanged.
 package fanout
 

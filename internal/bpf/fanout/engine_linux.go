@@ -9,11 +9,9 @@ import (
 	"github.com/cilium/ebpf"
 	"golang.org/x/sys/unix"
 
+	"github.com/sotto-edge/sotto/internal/bpf/tc"
 	"github.com/sotto-edge/sotto/internal/udp"
 )
-
-// loopbackIndex is the same in every network namespace.
-const loopbackIndex = 1
 
 // Engine owns the programs, their shared memory and the trigger sockets.
 type Engine struct {
@@ -58,11 +56,20 @@ func (e *Engine) start(group []*udp.Socket) error {
 		}
 		ipv6[i], _ = e.openTrigger(unix.AF_INET6, &unix.SockaddrInet6{Addr: [16]byte{15: 1}}, i) // IPv6 may be disabled
 	}
-	sender, err := attachFirst(e.objects.FanOutSend, loopbackIndex, ebpf.AttachTCXEgress)
+	if e.devices.icmp, err = e.prepareProgram(e.objects.FanOutIcmp, tc.Hook{First: true}); err != nil {
+		return err
+	}
+	if e.devices.sample, err = e.prepareProgram(e.objects.FanOutSample, tc.Hook{First: true, Egress: true}); err != nil {
+		return err
+	}
+	send, err := e.prepareProgram(e.objects.FanOutSend, tc.Hook{First: true, Egress: true})
+	if err != nil {
+		return err
+	}
+	sender, err := send.Attach(tc.LoopbackIndex)
 	if err != nil {
 		return fmt.Errorf("attach to the loopback device: %w", err)
 	}
-	e.devices.programs = &e.objects.fanoutPrograms
 	e.cleanups = append(e.cleanups, sender.Close, e.devices.close)
 	m, err := startMonitor(&e.devices, &host.Changes)
 	if err != nil {
@@ -111,6 +118,14 @@ func (e *Engine) loadPrograms(shards uint32) error {
 	}
 	e.cleanups = append(e.cleanups, e.objects.Close)
 	return nil
+}
+
+func (e *Engine) prepareProgram(program *ebpf.Program, hook tc.Hook) (tc.Program, error) {
+	p, err := tc.Prepare(program, hook)
+	if err == nil {
+		e.cleanups = append(e.cleanups, p.Close)
+	}
+	return p, err
 }
 
 // mapArray maps the values of an array into the process until the engine closes.

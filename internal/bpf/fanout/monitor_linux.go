@@ -106,10 +106,10 @@ func (m *monitor) updateNeighbor(message syscall.NetlinkMessage) bool {
 		return false
 	}
 	attributes := message.Data[unix.SizeofNdMsg:]
-	address, _ := netip.AddrFromSlice(findAttribute(attributes, unix.NDA_DST))
+	address, _ := netip.AddrFromSlice(netlink.FindAttribute(attributes, unix.NDA_DST))
 	key := neighbor{binary.NativeEndian.Uint32(message.Data[4:]), address}
 	previous, known := m.neighbors[key]
-	current := string(findAttribute(attributes, unix.NDA_LLADDR))
+	current := string(netlink.FindAttribute(attributes, unix.NDA_LLADDR))
 	if message.Header.Type == unix.RTM_DELNEIGH || current == "" {
 		delete(m.neighbors, key)
 		return known

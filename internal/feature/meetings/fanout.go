@@ -4,7 +4,6 @@ import (
 	"errors"
 	"log/slog"
 	"net/netip"
-	"os"
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
@@ -18,9 +17,8 @@ import (
 )
 
 var (
-	errFanOutDisabled   = errors.New("media.kernel_fan_out is false")
-	errFanOutPrivileges = errors.New("this process is not permitted to use eBPF; " + capability.KernelForwardingRemedy)
-	errFanOutNoDevice   = errors.New("no Ethernet interface has an address")
+	errFanOutDisabled = errors.New("media.kernel_fan_out is false")
+	errFanOutNoDevice = errors.New("no Ethernet interface has an address")
 )
 
 // fanOut is the kernel's fan-out engine, or the reason why media leaves through sockets.
@@ -34,10 +32,7 @@ func openFanOut(cfg config.Media, group []*udp.Socket) fanOut {
 		return fanOut{fallback: errFanOutDisabled}
 	}
 	engine, err := fanout.Open(group)
-	if errors.Is(err, os.ErrPermission) {
-		err = errFanOutPrivileges
-	}
-	return fanOut{engine, err}
+	return fanOut{engine, capability.ExplainEBPFError(err)}
 }
 
 // listDevices returns the interfaces on which the kernel sends. Without any, it returns an error.

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/bpf"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/internal/bpf/tc"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -42,6 +43,8 @@ func openEngine(cfg config.TURN, local []netip.Addr) (engine, error) {
 	case config.EngineBatch:
 	case config.EngineXDP:
 		want.LoadKernel = relay.NewXDP
+	case config.EngineAuto:
+		want.LoadKernel = loadKernelUnlessClsact
 	default:
 		want.LoadKernel = relay.NewTCX
 	}
@@ -53,6 +56,17 @@ func openEngine(cfg config.TURN, local []netip.Addr) (engine, error) {
 		e.offloader = e.Engine
 	}
 	return e, nil
+}
+
+var errClsactNotRequested = errors.New(`before Linux 6.6, the kernel relays only if turn.engine is "tcx"; relayed packets then bypass the host's firewall`)
+
+// loadKernelUnlessClsact is the kernel engine of "auto". On a kernel without tcx that value means user
+// space, and installations there may rely on the host's firewall to restrict the relay.
+func loadKernelUnlessClsact(flows int) (*relay.Kernel, error) {
+	if tc.NeedsClsact() {
+		return nil, errClsactNotRequested
+	}
+	return relay.NewTCX(flows)
 }
 
 // CheckEngine reports whether an engine that is requested by name can be loaded. It attaches nothing.

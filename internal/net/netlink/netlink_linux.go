@@ -24,6 +24,23 @@ func Attributes(b []byte) iter.Seq2[uint16, []byte] {
 	}
 }
 
+// FindAttribute returns the value of the first attribute of a type, or nil.
+func FindAttribute(attributes []byte, wanted uint16) []byte {
+	for kind, value := range Attributes(attributes) {
+		if kind&^unix.NLA_F_NESTED == wanted {
+			return value
+		}
+	}
+	return nil
+}
+
+// AppendAttribute appends an attribute and its padding.
+func AppendAttribute(b []byte, kind uint16, value []byte) []byte {
+	b = binary.NativeEndian.AppendUint16(b, uint16(unix.SizeofRtAttr+len(value)))
+	b = append(binary.NativeEndian.AppendUint16(b, kind), value...)
+	return append(b, make([]byte, -len(value)&3)...)
+}
+
 // Subscription receives notifications of rtnetlink.
 type Subscription struct {
 	file *os.File

@@ -3,6 +3,7 @@ package capability
 import (
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"runtime"
 	"syscall"
@@ -74,6 +75,22 @@ func selectForKernel(release string, permitted Set) (load, use Set) {
 		use = load &^ perfmon
 	}
 	return load, use
+}
+
+// ExplainEBPFError replaces a permission error of loading an eBPF program with its cause and remedy.
+func ExplainEBPFError(err error) error {
+	if !errors.Is(err, os.ErrPermission) {
+		return err
+	}
+	if own := readState().effective; own&KernelForwarding != KernelForwarding && own&(sysAdmin|netAdmin) != sysAdmin|netAdmin {
+		return errors.New("this process is not permitted to use eBPF; " + KernelForwardingRemedy)
+	}
+	// The kernel itself answers an unknown command with EINVAL.
+	if _, _, errno := unix.Syscall(unix.SYS_BPF, math.MaxInt32, 0, 0); errno == unix.EPERM {
+		return errors.New("this process has the capabilities for eBPF, but a seccomp filter blocks the system call bpf; " +
+			"allow it in the container's seccomp profile or the unit's SystemCallFilter")
+	}
+	return fmt.Errorf("this process has the capabilities for eBPF, but is not permitted to use it, as in a user namespace: %w", err)
 }
 
 // Pass gives a child process those capabilities of a set that this process has, also reserved ones. Set

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"runtime"
 	"slices"
 
@@ -82,11 +81,8 @@ func Select(cfg Config) (Selection, error) {
 
 func (s *Selection) openKernel(cfg Config) {
 	k, err := cfg.LoadKernel(min(flowsPerAllocation*cfg.Allocations, maxKernelFlows))
-	if errors.Is(err, os.ErrPermission) {
-		err = errors.New("this process is not permitted to use eBPF; " + capability.KernelForwardingRemedy)
-	}
 	if err != nil {
-		s.Degraded = err
+		s.Degraded = capability.ExplainEBPFError(err)
 		return
 	}
 	if s.Interfaces, s.Degraded = attachByAddress(k, cfg); len(s.Interfaces) > 0 {

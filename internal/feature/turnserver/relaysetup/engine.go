@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/bpf/tc"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/net/egress"
@@ -17,6 +18,17 @@ import (
 )
 
 var engineMetric = lazyregexp.New(`(?m)^sotto_turn_engine\{engine="([^"]+)"`)
+
+// selectEngine gives a new installation the kernel engine where "auto" does not select it. An existing
+// one may rely on the host's firewall, so it stays as it is.
+func (p *plan) selectEngine(context.Context) error {
+	cfg := p.relay
+	cfg.TURN.Engine = config.EngineTCX
+	if p.previous == nil && p.file.Get("turn.engine") == nil && tc.NeedsClsact() && p.CanStartEngine(cfg) {
+		p.setValue("turn.engine", config.EngineTCX)
+	}
+	return nil
+}
 
 // describeEngine asks the running relay, whose privileges differ from those of this process.
 func describeEngine(ctx context.Context) string {
@@ -28,7 +40,7 @@ func describeEngine(ctx context.Context) string {
 	case m[1] == config.EngineBatch || m[1] == config.EngineOff:
 		return "it forwards in user space (see `journalctl -u sotto-turn`)"
 	}
-	return "it forwards in the kernel (" + m[1] + ")"
+	return "it forwards in the kernel (" + m[1] + "), where packets bypass this machine's firewall"
 }
 
 func fetchMetrics(ctx context.Context) ([]byte, error) {

@@ -53,7 +53,7 @@ func makePlan(ctx context.Context, cfg Config) (_ *plan, err error) {
 	if p.Host, err = normalizeHost(cfg.Host); err != nil {
 		return nil, err
 	}
-	for _, step := range []func(context.Context) error{p.readFile, p.selectAddress, p.allowMediaServers, p.selectCertificate} {
+	for _, step := range []func(context.Context) error{p.readFile, p.selectAddress, p.allowMediaServers, p.selectCertificate, p.selectEngine} {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}

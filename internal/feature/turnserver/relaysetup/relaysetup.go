@@ -16,6 +16,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
@@ -39,6 +40,8 @@ type Config struct {
 	// MediaPorts are the UDP ports or ranges of media servers on this machine, or "none"; empty: detect them.
 	MediaPorts []string
 	Set        map[string]string
+	// CanStartEngine reports whether the engine of a configuration starts on this machine.
+	CanStartEngine func(config.Config) bool
 	// Confirm asks a question; nil: there is no terminal.
 	Confirm func(question string) bool
 	// Stdout receives the applications' settings, and Stderr the report.

@@ -1,0 +1,76 @@
+package netlink
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"sync"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// Dump sends a dump request to rtnetlink, and returns the body of each response.
+func Dump(request uint16, body []byte) ([][]byte, error) {
+	c, err := Dial()
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	return c.Request(request, unix.NLM_F_DUMP, body)
+}
+
+// Conn sends requests to rtnetlink, in the network namespace where it was opened.
+type Conn struct {
+	mu       sync.Mutex
+	fd       int
+	sequence uint32
+}
+
+// Dial opens a Conn.
+func Dial() (*Conn, error) {
+	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_ROUTE)
+	if err != nil {
+		return nil, fmt.Errorf("netlink: open socket: %w", err)
+	}
+	return &Conn{fd: fd}, nil
+}
+
+// Close must be called once, after the last request.
+func (c *Conn) Close() error { return unix.Close(c.fd) }
+
+// Request returns the body of each response. If the kernel refuses, the error wraps its errno.
+func (c *Conn) Request(request, flags uint16, body []byte) (bodies [][]byte, _ error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.sequence++
+	header := unix.NlMsghdr{Len: uint32(unix.SizeofNlMsghdr + len(body)), Type: request, Flags: unix.NLM_F_REQUEST | unix.NLM_F_ACK | flags, Seq: c.sequence}
+	b, _ := binary.Append(nil, binary.NativeEndian, header) // cannot fail for this type
+	if _, err := unix.Write(c.fd, append(b, body...)); err != nil {
+		return nil, fmt.Errorf("netlink: send request: %w", err)
+	}
+	for buf := make([]byte, 8192); ; {
+		n, err := unix.Read(c.fd, buf) // the kernel queues each part during the call before
+		if err != nil {
+			return nil, fmt.Errorf("netlink: receive response: %w", err)
+		}
+		messages, err := syscall.ParseNetlinkMessage(buf[:n])
+		if err != nil {
+			return nil, fmt.Errorf("netlink: parse response: %w", err)
+		}
+		for _, m := range messages {
+			if m.Header.Seq != c.sequence {
+				continue
+			}
+			if m.Header.Type == unix.NLMSG_ERROR && len(m.Data) >= 4 {
+				if code := int32(binary.NativeEndian.Uint32(m.Data)); code != 0 {
+					return nil, fmt.Errorf("netlink: request refused: %w", syscall.Errno(-code))
+				}
+			}
+			if m.Header.Type == unix.NLMSG_DONE || m.Header.Type == unix.NLMSG_ERROR {
+				return bodies, nil
+			}
+			bodies = append(bodies, bytes.Clone(m.Data))
+		}
+	}
+}
