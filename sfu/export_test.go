@@ -1,6 +1,7 @@
 package sfu
 
 import (
+	"context"
 	"encoding/binary"
 	"net/netip"
 	"slices"
@@ -88,3 +89,28 @@ func Connected(t testing.TB, h Handover, client func() netip.AddrPort) Handover 
 
 // EncodeHeld encodes the state that a standby would activate.
 func EncodeHeld(s *Standby) ([]byte, error) { return s.state.encode(0) }
+
+// IgnoreShards stops the node from acting on its shards' notices, which come in real time.
+func IgnoreShards(n *Node) { n.notices.close() }
+
+// EmitMarker queues an event without a type behind all events so far.
+func EmitMarker(n *Node) { n.mail.put(Event{}) }
+
+// Speak reports one audio packet of each given participant, local or remote, and runs speaker detection.
+func Speak(n *Node, conference string, ids []ParticipantID, now int64) {
+	c, err := n.enter(context.Background(), conference, false)
+	if err != nil {
+		return
+	}
+	var levels []level
+	for i, id := range ids {
+		for speakerID, p := range c.speakers {
+			if p.id == id {
+				levels = append(levels, level{conf: c, id: speakerID, loud: uint8(20 + 4*i), voice: true, at: now})
+			}
+		}
+	}
+	c.leave()
+	c.hear(levels)
+	c.findSpeaker(now)
+}
