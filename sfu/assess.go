@@ -62,7 +62,7 @@ func (n *Node) assess() {
 func (c *conference) assess() {
 	err := c.shards(func(_ *shard, es []*endpoint, now int64) error {
 		for _, e := range es {
-			if e.state == StateConnected {
+			if e.transport.state == StateConnected {
 				e.measure(now, &c.node.scores)
 			}
 		}
@@ -72,7 +72,7 @@ func (c *conference) assess() {
 		return // the node ends
 	}
 	for _, e := range c.endpoints {
-		if e.state == StateConnected {
+		if e.transport.state == StateConnected {
 			e.report()
 		}
 	}
@@ -80,7 +80,7 @@ func (c *conference) assess() {
 
 // measure judges what e sends and gets. It is called on the shard's thread, with the conference's lock held.
 func (e *endpoint) measure(now int64, scores *scores) {
-	for _, p := range e.own {
+	for _, p := range e.publications {
 		if p.media == nil || p.muted || !p.media.Live() {
 			p.fares = nil
 			continue
@@ -101,9 +101,9 @@ func (e *endpoint) measure(now int64, scores *scores) {
 		}
 		p.fares.last = h
 	}
-	for _, s := range e.sections {
-		p := s.shows
-		if p == nil || s.rests || p.muted {
+	for _, s := range e.slots {
+		p := s.track
+		if p == nil || s.paused || p.muted {
 			s.fares = nil
 			continue
 		}
@@ -168,15 +168,21 @@ func sampleReceived(k Kind, last, h *forward.LegHealth) (quality.Sample, bool) {
 	return s, true
 }
 
+// reportedGrades is what a participant has been told of its tracks' quality.
+type reportedGrades struct {
+	told     map[TrackID]Grade // the tracks that are not good
+	restored bool              // another node has reported grades that are unknown here
+}
+
 // report tells e what has become better or worse: of what it gets, the worse of its two ways counts.
 func (e *endpoint) report() {
 	grades := make(map[TrackID]Grade)
-	for _, p := range e.own {
+	for _, p := range e.publications {
 		if p.fares != nil {
 			grades[p.id] = p.fares.meter.Grade()
 		}
 	}
-	for _, s := range e.sections {
+	for _, s := range e.slots {
 		if s.fares == nil {
 			continue
 		}
@@ -188,18 +194,18 @@ func (e *endpoint) report() {
 	}
 	var changed []Quality
 	for id, g := range grades {
-		if was, said := e.told[id]; was != g || e.restored && !said {
+		if was, said := e.grades.told[id]; was != g || e.grades.restored && !said {
 			changed = append(changed, Quality{Track: id, Grade: g})
 		}
 	}
-	for id := range e.told { // what is not sent any more is not judged, and has no fault
+	for id := range e.grades.told { // what is not sent any more is not judged, and has no fault
 		if _, ok := grades[id]; !ok {
 			changed = append(changed, Quality{Track: id, Grade: Good})
-			delete(e.told, id)
+			delete(e.grades.told, id)
 		}
 	}
 	if len(grades) > 0 {
-		e.restored = false
+		e.grades.restored = false
 	}
 	if len(changed) == 0 {
 		return
@@ -207,12 +213,12 @@ func (e *endpoint) report() {
 	for _, q := range changed {
 		switch {
 		case q.Grade == Good:
-			delete(e.told, q.Track)
-		case e.told == nil:
-			e.told = make(map[TrackID]Grade)
+			delete(e.grades.told, q.Track)
+		case e.grades.told == nil:
+			e.grades.told = make(map[TrackID]Grade)
 			fallthrough
 		default:
-			e.told[q.Track] = q.Grade
+			e.grades.told[q.Track] = q.Grade
 		}
 	}
 	slices.SortFunc(changed, func(a, b Quality) int { return cmp.Compare(a.Track, b.Track) })

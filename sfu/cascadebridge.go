@@ -97,10 +97,11 @@ func (b *Bridge) Describe(id ParticipantID) (m Member, err error) {
 func (b *Bridge) Members() (members []Member, err error) {
 	err = b.do(func(c *conference) error {
 		for _, id := range slices.Sorted(maps.Keys(c.speakers)) {
-			if e := c.speakers[id]; c.endpoints[e.id] == e {
+			o := c.speakers[id]
+			if e := c.endpoints[o.id]; e != nil && o == &e.publisher {
 				members = append(members, b.describeLocal(e))
 			} else {
-				members = append(members, b.remotes[e.id].Member)
+				members = append(members, b.remotes[o.id].Member)
 			}
 		}
 		return nil
@@ -130,8 +131,8 @@ func (b *Bridge) Inspect() (endpoints []EndpointInfo, err error) {
 }
 
 func (b *Bridge) describeLocal(e *endpoint) Member {
-	m := Member{ID: e.id, Label: e.label, Node: b.self.name, Process: b.self.process, Shard: e.shard.index, Circle: e.circle.name}
-	for _, p := range e.own {
+	m := Member{ID: e.id, Label: e.label, Node: b.self.name, Process: b.self.process, Shard: e.shard.index, Circle: e.group.name}
+	for _, p := range e.publications {
 		t := MemberTrack{ID: p.id, Source: p.source, Muted: p.muted, Encrypted: p.encrypted, Levels: p.levels}
 		if media, s, name := p.media, e.shard, trunkName(p.id, m.Circle); media != nil {
 			t.Codecs, t.RIDs = media.Formats()
@@ -191,13 +192,12 @@ func (b *Bridge) validate(m *Member) error {
 // local endpoint, which keeps a small conference on one shard and spreads a large one.
 func (b *Bridge) addRemote(m *Member, speakerID uint64) *remoteMember {
 	c := b.conf
-	proxy := &endpoint{conf: c, id: m.ID, label: m.Label, speakerID: speakerID, shard: c.node.shards[b.instance%uint64(len(c.node.shards))]}
+	proxy := &publisher{conf: c, id: m.ID, label: m.Label, speakerID: speakerID, shard: c.node.shards[b.instance%uint64(len(c.node.shards))]}
 	for _, e := range c.endpoints {
 		proxy.shard = e.shard
 		break
 	}
-	c.speakers[speakerID] = proxy
-	c.seat(proxy, m.Circle)
+	proxy.joinGroup(m.Circle)
 	r := &remoteMember{proxy: proxy, pulls: make(map[TrackID]*forward.Pull)}
 	b.remotes[m.ID] = r
 	return r
@@ -313,7 +313,7 @@ func restoreBridge(c *conference, encoded []byte, tracks map[*publication]*forwa
 		r := b.addRemote(&rs.Member, rs.SpeakerID)
 		r.lastOffer = rs.LastOffer
 		r.update(rs.Member)
-		for _, p := range r.proxy.own {
+		for _, p := range r.proxy.publications {
 			tracks[p] = &forward.TrackState{} // no stream is known: legs start from a key frame
 		}
 	}

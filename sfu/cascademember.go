@@ -9,9 +9,7 @@ import (
 // remoteMember is a participant whose endpoint is on another node. The conference's lock guards it.
 type remoteMember struct {
 	Member
-	// proxy owns the publications, and stands for the participant in its breakout group and in
-	// speaker detection. It has no session or slots, and is not among the conference's endpoints.
-	proxy     *endpoint
+	proxy     *publisher
 	pulls     map[TrackID]*forward.Pull // of the answered publications; they belong to the proxy's shard
 	lastOffer int
 }
@@ -20,53 +18,28 @@ type remoteMember struct {
 func (r *remoteMember) update(m Member) {
 	r.Member = m
 	e, c := r.proxy, r.proxy.conf
-	for _, p := range slices.Clone(e.own) {
+	for _, p := range slices.Clone(e.publications) {
 		if !slices.ContainsFunc(m.Tracks, func(t MemberTrack) bool { return t.ID == p.id }) {
-			e.own = slices.DeleteFunc(e.own, func(o *publication) bool { return o == p })
-			delete(c.publications, p.id)
-			c.unpublished(p)
+			e.endPublication(p)
 			r.closePull(p.id)
 		}
 	}
-	if e.circle.name != m.Circle {
-		r.moveToCircle(m.Circle)
+	if e.group.name != m.Circle {
+		c.updateSubscribers(nil, e.changeGroup(m.Circle)...)
 	}
 	for _, t := range m.Tracks {
-		p := e.ownTrack(t.ID)
+		p := e.findTrack(t.ID)
 		if p == nil {
-			p = &publication{id: t.ID, owner: e, source: t.Source, encrypted: t.Encrypted, muted: t.Muted}
-			e.own = append(e.own, p)
-			c.publications[p.id] = p
+			p = &publication{id: t.ID, source: t.Source, encrypted: t.Encrypted, muted: t.Muted}
+			e.addPublication(p)
 		}
 		if p.muted != t.Muted {
-			_ = p.mute(t.Muted) // fails only when the node is closed
-			if p.source == Camera {
-				c.rearrange(e.circle, Video, 0)
-			}
+			_ = e.mutePublication(p, t.Muted) // fails only when the node is closed
 		}
 		if p.media == nil && len(t.Codecs) > 0 {
 			r.openPull(p, &t)
 		}
 	}
-}
-
-// moveToCircle ends all subscriptions to the participant's tracks and changes its breakout group.
-func (r *remoteMember) moveToCircle(name string) {
-	e, c := r.proxy, r.proxy.conf
-	var subscribers []*endpoint
-	for _, o := range c.endpoints {
-		if slices.ContainsFunc(e.own, o.wantsTrack) {
-			subscribers = append(subscribers, o)
-		}
-		for _, p := range e.own {
-			if o.wantsTrack(p) {
-				o.unwant(p)
-			}
-		}
-	}
-	c.exeunt(e)
-	c.seat(e, name)
-	c.settle(nil, subscribers...)
 }
 
 // openPull gives a publication its track, once the publisher has answered.
@@ -82,8 +55,7 @@ func (r *remoteMember) openPull(p *publication, t *MemberTrack) {
 		return // the node is closed
 	}
 	r.pulls[p.id], p.media = pull, pull.Track()
-	c.tap(p)
-	c.published(p)
+	e.startPublication(p)
 }
 
 // updateSources tells the pulls where the tracks are.
@@ -103,7 +75,7 @@ func (r *remoteMember) closePull(id TrackID) {
 }
 
 func (r *remoteMember) close() {
-	r.proxy.conf.remove(r.proxy)
+	r.proxy.leaveConference()
 	for id := range r.pulls {
 		r.closePull(id)
 	}

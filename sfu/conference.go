@@ -3,13 +3,12 @@ package sfu
 import (
 	"context"
 	"errors"
-	"slices"
+	"maps"
 	"sort"
 	"sync"
 	"time"
 
 	"github.com/sotto-edge/sotto/sfu/data"
-	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/record"
 )
 
@@ -64,12 +63,15 @@ type conference struct {
 	endpoints    map[ParticipantID]*endpoint
 	publications map[TrackID]*publication
 
-	speakers map[uint64]*endpoint // by the id that the detector of their circle knows
+	speakers map[uint64]*publisher // by speakerID, those on other nodes included
 	speakerN uint64
 	heardAt  int64 // the last level
 	lookedAt int64 // the last look for the speaker
 
-	cast
+	catalog       catalog
+	groups        map[string]*breakoutGroup
+	legs          legQueue
+	delayedEvents []*endpoint // see slotEventState
 
 	data   *data.Room
 	bridge *Bridge // nil unless the conference is cascaded
@@ -90,7 +92,8 @@ func newConference(n *Node, id string) *conference {
 	c := &conference{
 		node: n, id: id, age: conferenceAge{startedAt: time.Now()},
 		endpoints: make(map[ParticipantID]*endpoint), publications: make(map[TrackID]*publication),
-		speakers: make(map[uint64]*endpoint), cast: newCast(n), data: n.data.Room(id), succession: succession{ranking: &ranking{}},
+		speakers: make(map[uint64]*publisher), catalog: catalog{}, groups: make(map[string]*breakoutGroup), legs: newLegQueue(),
+		data: n.data.Room(id), succession: succession{ranking: &ranking{}},
 	}
 	c.data.Watch(func() { n.notices.put(notice{dirty: c}) })
 	return c
@@ -127,7 +130,7 @@ func (c *conference) freeze() {
 	// waits for room on a receiver's link. Only a shard that has ended fails, and that one sends nothing.
 	_ = c.shards(func(_ *shard, es []*endpoint, _ int64) error {
 		for _, e := range es {
-			e.sess.StopReceiving()
+			e.transport.session.StopReceiving()
 		}
 		return nil
 	})
@@ -141,7 +144,7 @@ func (c *conference) freeze() {
 		}
 		for _, e := range es {
 			e.peer.SendAll(now)
-			e.sess.Freeze()
+			e.transport.session.Freeze()
 		}
 		return nil
 	})
@@ -152,34 +155,12 @@ func (c *conference) freeze() {
 	}
 }
 
-// publication is what a participant publishes: it is asked for, then offered, then answered, and then has a forward.Track.
-type publication struct {
-	id        TrackID
-	owner     *endpoint
-	source    Source
-	codecs    []Codec
-	simulcast bool
-	encrypted bool // end to end
-	muted     bool
-	live      bool
-	levels    bool // a microphone whose publisher says how loud it is
-	section   *section
-	media     *forward.Track // nil before the answer; what it does is its shard's
-	mirrors   map[*shard]*mirrored
-	fares     *sent // nil: that is not known
-
-	index int    // in the track table of the last Export
-	mark  uint64 // of the choice that it is in (cast)
-	rests bool   // … as one that rests
-}
-
 func (c *conference) join(opts JoinOptions) (*endpoint, error) {
 	e, err := c.admit(opts.Participant, opts.Label, opts.PassThrough, func(e *endpoint) error { return e.begin(opts) })
 	if err != nil {
 		return nil, err
 	}
-	e.dirty = true
-	e.offer()
+	e.sendOffer()
 	return e, nil
 }
 
@@ -199,30 +180,19 @@ func (c *conference) admit(id ParticipantID, label string, passThrough bool, beg
 	}
 	c.speakerN++
 	e := &endpoint{
-		conf: c, id: id, label: label, state: StateConnecting, ssrcs: make(map[uint32]bool), speakerID: c.speakerN,
-		fingerprint: c.node.fingerprint, videos: c.node.cfg.Videos, iceOffer: iceOffer{ranking: c.succession.ranking},
+		publisher:    publisher{conf: c, id: id, label: label, speakerID: c.speakerN},
+		transport:    endpointTransport{state: StateConnecting, ssrcs: map[uint32]bool{}, fingerprint: c.node.fingerprint, ranking: c.succession.ranking},
+		subscription: subscription{maxVideos: c.node.cfg.Videos},
 	}
 	if err := begin(e); err != nil {
-		for _, p := range e.own {
+		for _, p := range e.publications {
 			delete(c.publications, p.id)
 		}
 		return nil, err
 	}
 	c.endpoints[e.id] = e
-	c.speakers[e.speakerID] = e
-	c.seat(e, "")
+	e.joinGroup("")
 	return e, nil
-}
-
-func (c *conference) remove(e *endpoint) {
-	delete(c.endpoints, e.id)
-	c.exeunt(e)
-	c.late = slices.DeleteFunc(c.late, func(x *endpoint) bool { return x == e })
-	for _, p := range e.own {
-		delete(c.publications, p.id)
-		c.unpublished(p)
-	}
-	delete(c.speakers, e.speakerID)
 }
 
 func (c *conference) close() {
@@ -230,43 +200,13 @@ func (c *conference) close() {
 	if c.standby != nil {
 		c.standby.discard()
 	}
-	for _, e := range c.endpoints { // or every departure would rearrange the slots of the others
-		clear(e.wants[:])
-		clear(e.ready[:])
+	for _, p := range c.publications { // or every departure would rebind the slots of the others
+		p.subscribers = nil
 	}
 	for _, e := range c.endpoints {
 		e.close()
 	}
 	c.bridge.close()
-}
-
-// unpublished frees the slots that showed p and lets those who wait have them.
-func (c *conference) unpublished(p *publication) {
-	answered := p.media != nil
-	if answered {
-		c.exit(p)
-	}
-	p.end() // before anybody is told: what comes in a slot after that is not of p
-	var binds []*endpoint
-	for _, e := range c.endpoints {
-		if e.forget(p, answered) {
-			binds = append(binds, e)
-		}
-	}
-	c.settle(nil, binds...)
-}
-
-// published lets everybody who wants p, which has just been answered, have it.
-func (c *conference) published(p *publication) {
-	c.enter(p)
-	var binds []*endpoint
-	for _, e := range c.endpoints {
-		if e.wantsTrack(p) {
-			e.ready[p.source.Kind()]++
-			binds = append(binds, e)
-		}
-	}
-	c.settle(nil, binds...)
 }
 
 // wentLive says that the first packet of p has arrived.
@@ -292,8 +232,8 @@ func (c *conference) demanded(p *publication, top int) {
 func (c *conference) moved(e *endpoint, to State) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.endpoints[e.id] == e && e.state != to {
-		e.state = to
+	if c.endpoints[e.id] == e && e.transport.state != to {
+		e.transport.state = to
 		c.emit(Event{Participant: e.id, Type: EventState, State: to})
 	}
 }
@@ -309,10 +249,10 @@ func (c *conference) hear(levels []level) {
 			continue
 		}
 		if l.remove {
-			e.circle.detector.Remove(l.id)
+			e.group.detector.Remove(l.id)
 			continue
 		}
-		e.circle.detector.Level(l.id, l.loud, l.voice, l.at)
+		e.group.detector.Level(l.id, l.loud, l.voice, l.at)
 		c.heardAt = max(c.heardAt, l.at)
 	}
 	c.lookedAt = 0 // look now
@@ -332,7 +272,7 @@ func (c *conference) findSpeaker(now int64) bool {
 	}
 	c.lookedAt = now
 	speaks := false
-	for _, g := range c.circles {
+	for _, g := range c.groups {
 		id, changed := g.detector.Tick(now)
 		if changed {
 			ev := Event{Type: EventSpeaker, Circle: g.name}
@@ -341,11 +281,16 @@ func (c *conference) findSpeaker(now int64) bool {
 			}
 			c.emit(ev)
 		}
-		c.perform(g, c.speakers[id], now)
+		if g.updateLoudest(c.speakers) {
+			c.reselectTracks(maps.Keys(g.limited[Audio]), Audio, now)
+		}
+		if g.updateRecent(c.speakers[id], now) {
+			c.reselectTracks(maps.Keys(g.limited[Video]), Video, now)
+		}
 		speaks = speaks || id != 0
 	}
-	c.prompt(now)
-	return speaks || now-c.heardAt < speakerSilence || len(c.late) > 0
+	c.emitDelayedEvents(now)
+	return speaks || now-c.heardAt < speakerSilence || len(c.delayedEvents) > 0
 }
 
 // ConferenceInfo describes a conference to operators.

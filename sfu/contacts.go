@@ -25,8 +25,8 @@ func (x *Cascade) ListContacts() (contacts []Contact) {
 			}
 		} else if !c.away {
 			for _, e := range c.endpoints {
-				if e.shared.isFirst(e) {
-					sessions[e.shard] = append(sessions[e.shard], session{conference: c.id, active: e.sess})
+				if e.transport.shared.isFirst(e) {
+					sessions[e.shard] = append(sessions[e.shard], session{conference: c.id, active: e.transport.session})
 				}
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/sotto-edge/sotto/sfu/data"
 )
@@ -22,20 +21,19 @@ func (e *Endpoint) OpenData(ctx context.Context) error {
 			return fmt.Errorf("%w: data channels are disabled", ErrNotFound)
 		case e.data != nil:
 			return nil
-		case e.answers:
+		case e.negotiation.clientOffers:
 			return fmt.Errorf("%w: data channels cannot be added when the client makes the offer", ErrConflict)
-		case e.shared != nil:
+		case e.transport.shared != nil:
 			return fmt.Errorf("%w: a shared transport has no data channels", ErrConflict)
-		case e.moved:
+		case e.transport.lacksDTLS:
 			return fmt.Errorf("%w: the client's DTLS association was with another node", ErrConflict)
-		case len(e.sections) >= maxSections:
+		case e.negotiation.isFull():
 			return ErrTooMany
 		}
 		if err := e.openData(); err != nil {
 			return err
 		}
-		e.dirty = true
-		e.offer()
+		e.sendOffer()
 		return nil
 	})
 }
@@ -53,15 +51,15 @@ func (e *Endpoint) MuteData(ctx context.Context, muted bool) error {
 
 // openData makes a section for data channels. What comes before the client has answered waits for nothing but its handshake.
 func (e *endpoint) openData() error {
-	conn, err := e.shard.dtls.Data(e.session)
+	conn, err := e.shard.dtls.Data(e.transport.id)
 	if err != nil {
 		return fmt.Errorf("sfu: %w", err)
 	}
 	e.data = e.conf.data.Join(string(e.id), conn)
-	if e.circle != nil { // else it is joining, and in the one without a name
-		e.data.SetCircle(e.circle.name)
+	if e.group != nil { // else it is joining, and in the one without a name
+		e.data.SetCircle(e.group.name)
 	}
-	e.sections = append(e.sections, &section{mid: strconv.Itoa(len(e.sections)), data: true})
+	e.negotiation.addSection(&section{})
 	return nil
 }
 
@@ -76,17 +74,17 @@ func (e *endpoint) closeData() {
 // resumeData continues the data channels of an endpoint whose session has been activated. It runs on
 // the shard's thread. If the state is unusable, announceDataMove reports them as lost.
 func (r *restoring) resumeData(e *endpoint) {
-	if len(r.state.DTLS) == 0 || e.sess.Sender() == nil || e.conf.node.cfg.NoData {
+	if len(r.state.DTLS) == 0 || e.transport.session.Sender() == nil || e.conf.node.cfg.NoData {
 		return
 	}
-	conn, interrupt, err := e.shard.dtls.Import(e.session, r.state.DTLS)
+	conn, interrupt, err := e.shard.dtls.Import(e.transport.id, r.state.DTLS)
 	if err != nil {
 		return
 	}
 	r.standby.AdoptAssociation()
 	if len(r.state.Data) == 0 {
-		e.moved = slices.ContainsFunc(e.sections, func(s *section) bool { return s.data }) // those channels are lost
-		_ = conn.Close()                                                                   // the association stays, for OpenData
+		e.transport.lacksDTLS = slices.ContainsFunc(e.negotiation.sections, (*section).isData) // those channels are lost
+		_ = conn.Close()                                                                       // the association stays, for OpenData
 		return
 	}
 	if e.data, err = e.conf.data.Resume(string(e.id), r.state.Circle, conn, interrupt, r.state.Data); err != nil {
@@ -101,13 +99,7 @@ func (e *endpoint) announceDataMove() {
 		e.conf.node.dataClosed(e.conf.id, data.Closed{Member: string(e.id), Reason: data.Moved, Restarted: true})
 		return
 	}
-	for _, s := range e.sections {
-		if s.data && !s.lost {
-			s.lost = true
-			e.conf.node.dataClosed(e.conf.id, data.Closed{Member: string(e.id), Reason: data.Moved})
-			e.dirty = true
-			e.offer()
-			return
-		}
+	if e.negotiation.rejectData() {
+		e.conf.node.dataClosed(e.conf.id, data.Closed{Member: string(e.id), Reason: data.Moved})
 	}
 }

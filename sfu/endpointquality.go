@@ -49,16 +49,16 @@ func summarizeQuality(e *endpoint) (q EndpointQuality) {
 			q.Score = m.score
 		}
 	}
-	if e.state != StateConnected { // it is not measured
+	if e.transport.state != StateConnected { // it is not measured
 		return q
 	}
 	q.Path.measure(e)
-	for _, p := range e.own {
+	for _, p := range e.publications {
 		if p.fares != nil {
 			add(p.fares.latest, &q.UplinkLoss, &q.UplinkBitrate)
 		}
 	}
-	for _, s := range e.sections {
+	for _, s := range e.slots {
 		if s.fares != nil {
 			add(s.fares.latest, &q.DownlinkLoss, &q.DownlinkBitrate)
 		}

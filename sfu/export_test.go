@@ -114,3 +114,52 @@ func Speak(n *Node, conference string, ids []ParticipantID, now int64) {
 	c.hear(levels)
 	c.findSpeaker(now)
 }
+
+// CheckInvariants compares the node's derived state with its sources: the lists of subscribers, the
+// counts of available tracks, the sets of limited endpoints, and the shards' legs.
+func CheckInvariants(t testing.TB, n *Node) {
+	for _, c := range n.live() {
+		c.mu.Lock()
+		surplus := 0
+		for _, p := range c.publications {
+			surplus += len(p.subscribers)
+		}
+		for _, g := range c.groups {
+			surplus += len(g.limited[Audio]) + len(g.limited[Video])
+		}
+		for _, e := range c.endpoints {
+			surplus -= checkSubscriber(t, e)
+		}
+		if c.mu.Unlock(); surplus != 0 {
+			t.Errorf("%d stale references to endpoints", surplus)
+		}
+	}
+}
+
+// checkSubscriber returns the number of lists and sets that should have the endpoint.
+func checkSubscriber(t testing.TB, e *endpoint) (references int) {
+	var available [Video + 1]int
+	for p, pref := range e.subscription.listPreferences {
+		if references++; !slices.Contains(p.subscribers, e) {
+			t.Errorf("%s is not among the subscribers of %s", e.id, p.id)
+		}
+		if pref.subscribed && p.media != nil {
+			available[p.source.Kind()]++
+		}
+	}
+	for k := Audio; k <= Video; k++ {
+		if limited := e.group.limited[k][e]; available != e.subscription.available || limited != (available[k] > e.getLimit(k)) {
+			t.Errorf("%s has %v tracks and counts %v; %s is limited: %v", e.id, available, e.subscription.available, k, limited)
+		} else if limited {
+			references++
+		}
+	}
+	e.shard.finish(func(int64) {
+		for _, s := range e.slots {
+			if got := s.leg.Track(); (got != nil) != s.isSending() || got != nil && got != s.track.mirrors[e.shard].track {
+				t.Errorf("the leg of slot %s of %s does not follow its binding", s.mid, e.id)
+			}
+		}
+	})
+	return references
+}

@@ -161,8 +161,8 @@ func (c *Conference) changeLease(ctx context.Context, last *Handover, change fun
 	}
 	sessions := make([][]*transport.Session, len(c.node.shards))
 	for _, e := range conf.endpoints {
-		sessions[e.shard.index] = append(sessions[e.shard.index], e.sess)
-		changeDTLS(e.shard.dtls, e.session)
+		sessions[e.shard.index] = append(sessions[e.shard.index], e.transport.session)
+		changeDTLS(e.shard.dtls, e.transport.id)
 	}
 	for i, list := range sessions {
 		if len(list) > 0 {
@@ -192,7 +192,7 @@ func (c *Conference) Abandon() {
 	var used []*shard
 	_ = conf.shards(func(s *shard, es []*endpoint, _ int64) error { // a shard that has ended sends nothing
 		for _, e := range es {
-			e.sess.Freeze()
+			e.transport.session.Freeze()
 		}
 		used = append(used, s)
 		return nil
@@ -227,10 +227,10 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 	all := make([]captured, 0, len(c.endpoints))
 	err := c.shards(func(_ *shard, es []*endpoint, now int64) error {
 		for _, e := range es {
-			if state := e.sess.State(); state > StateFailed || state == StateFailed && e.answers {
+			if state := e.transport.session.State(); state > StateFailed || state == StateFailed && e.negotiation.clientOffers {
 				continue
 			}
-			x := captured{e: e, ice: e.shared.captureSession(e)}
+			x := captured{e: e, ice: e.transport.shared.captureSession(e)}
 			if st.Media {
 				captureMedia(st, e, x.ice, now)
 			}
@@ -239,19 +239,21 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 		return nil
 	})
 	slices.SortFunc(all, func(a, b captured) int { return cmp.Compare(a.e.speakerID, b.e.speakerID) })
+	var indices map[*publication]int // in st.Tracks
 	if st.Media {
 		// Speaker IDs are unique, so both lists get the same order.
 		slices.SortFunc(st.Endpoints, func(a, b endpointState) int { return cmp.Compare(a.SpeakerID, b.SpeakerID) })
+		indices = make(map[*publication]int, len(c.publications))
 		for id, p := range c.publications {
-			p.index, st.Tracks = len(st.Tracks), append(st.Tracks, id)
+			indices[p], st.Tracks = len(st.Tracks), append(st.Tracks, id)
 		}
 		st.Standbys, st.Bridge = st.indexRanking(c.succession.ranking), c.bridge.encode()
 	}
 	for i, x := range all {
 		st.Sessions = append(st.Sessions, x.ice)
 		if st.Media {
-			st.Endpoints[i].Ranking = st.indexRanking(x.e.ranking)
-			captureControl(x.e, &st.Endpoints[i])
+			st.Endpoints[i].Ranking = st.indexRanking(x.e.transport.ranking)
+			captureControl(x.e, &st.Endpoints[i], indices)
 		}
 	}
 	return st, err
@@ -262,56 +264,53 @@ func captureMedia(st *conferenceState, e *endpoint, ice sessionState, now int64)
 	st.Endpoints = append(st.Endpoints, endpointState{SpeakerID: e.speakerID, Session: ice.ID, Transport: ice.Transport, Peer: e.peer.State()})
 	es := &st.Endpoints[len(st.Endpoints)-1]
 	st.reuseLists(es)
-	es.Own = append(es.Own, make([]publicationState, len(e.own))...)
-	es.Sections = append(es.Sections, make([]sectionState, len(e.sections))...)
-	if e.shared.isFirst(e) {
-		es.Transport = transport.AppendCheckpoint(bufpool.Get(768+96*len(e.sections)+e.shared.estimateStateBytes()), e.sess, now, st.Lease)
+	es.Own = append(es.Own, make([]publicationState, len(e.publications))...)
+	es.Sections = append(es.Sections, make([]sectionState, len(e.negotiation.sections))...)
+	if e.transport.shared.isFirst(e) {
+		es.Transport = transport.AppendCheckpoint(bufpool.Get(768+96*len(e.negotiation.sections)+e.transport.shared.estimateStateBytes()), e.transport.session, now, st.Lease)
 	}
-	for i, p := range e.own {
+	for i, p := range e.publications {
 		if p.media != nil {
 			es.Own[i].Open, es.Own[i].Track = true, p.media.State(now)
 		}
 	}
-	for i, s := range e.sections {
-		if s.slot {
-			es.Sections[i].Leg = s.leg.State(now)
+	for i, s := range e.negotiation.sections {
+		if s.slot != nil {
+			es.Sections[i].Leg = s.slot.leg.State(now)
 		}
 	}
 }
 
 // captureControl adds what the conference's lock guards.
-func captureControl(e *endpoint, es *endpointState) {
-	es.ID, es.Label, es.State, es.Videos = e.id, e.label, e.state, e.videos
-	es.Circle, es.Stage = e.circle.name, slices.Index(e.circle.stage, e)+1
-	es.Answers, es.Number, es.Offered, es.Outstanding, es.Dirty, es.Restart = e.answers, e.number, e.offered, e.outstanding, e.dirty, e.restart
-	es.Certificate, es.Ufrag, es.Pwd = e.fingerprint, e.remote.Ufrag, e.remote.Pwd
-	es.Client = Fingerprint{Algorithm: e.remote.Fingerprint.Algorithm(), Value: e.remote.Fingerprint.Value()}
-	if e.shared != nil {
-		es.Data = e.shared.encodeReference()
-	} else if e.data != nil || !e.answers && !e.conf.node.cfg.NoData { // the client may request data channels later
-		es.DTLS = e.shard.dtls.Export(e.session)
+func captureControl(e *endpoint, es *endpointState, indices map[*publication]int) {
+	es.ID, es.Label, es.State, es.Videos = e.id, e.label, e.transport.state, e.subscription.maxVideos
+	es.Circle, es.Stage = e.group.name, slices.Index(e.group.recent, &e.publisher)+1
+	es.Negotiation = e.negotiation.negotiationState
+	es.Certificate, es.Ufrag, es.Pwd = e.transport.fingerprint, e.transport.remote.Ufrag, e.transport.remote.Pwd
+	es.Client = Fingerprint{Algorithm: e.transport.remote.Fingerprint.Algorithm(), Value: e.transport.remote.Fingerprint.Value()}
+	if e.transport.shared != nil {
+		es.Data = e.transport.shared.encodeReference()
+	} else if e.data != nil || !e.negotiation.clientOffers && !e.conf.node.cfg.NoData { // the client may request data channels later
+		es.DTLS = e.shard.dtls.Export(e.transport.id)
 	}
 	if e.data != nil {
 		es.Data = e.data.Export()
 	}
 
-	es.Wants = slices.Grow(es.Wants, len(e.wants[Audio])+len(e.wants[Video]))
-	for _, wants := range e.wants {
-		for p := range wants {
-			es.Wants = append(es.Wants, p.index)
+	for _, p := range e.subscription.pinned {
+		t := e.subscription.getPreference(p)
+		es.Views = append(es.Views, viewState{indices[p], int(t.width), int(t.height), true})
+	}
+	for p, pref := range e.subscription.listPreferences {
+		index := indices[p]
+		if pref.subscribed {
+			es.Wants = append(es.Wants, index)
+		}
+		if !pref.pinned && pref.tile != defaultPreference.tile {
+			es.Views = append(es.Views, viewState{index, int(pref.width), int(pref.height), false})
 		}
 	}
-	es.Views = slices.Grow(es.Views, len(e.views))
-	for _, p := range e.pinned {
-		v := e.views[p.id]
-		es.Views = append(es.Views, viewState{Track: p.index, Width: v.Width, Height: v.Height, Pinned: true})
-	}
-	for id, v := range e.views {
-		if p := e.conf.publications[id]; p != nil && !v.Pinned {
-			es.Views = append(es.Views, viewState{Track: p.index, Width: v.Width, Height: v.Height})
-		}
-	}
-	for i, p := range e.own {
+	for i, p := range e.publications {
 		ps := &es.Own[i]
 		ps.ID, ps.Source, ps.Simulcast, ps.Encrypted, ps.Muted = p.id, p.source, p.simulcast, p.encrypted, p.muted
 		ps.Track.Live = p.live // if EventTrackLive is still to come, the next owner emits it
@@ -320,12 +319,12 @@ func captureControl(e *endpoint, es *endpointState) {
 			ps.Codecs[j] = p.codecs[j].Name
 		}
 	}
-	for i, s := range e.sections {
+	for i, s := range e.negotiation.sections {
 		x := &es.Sections[i]
-		x.MID, x.Kind, x.Source, x.Own, x.Shows = s.mid, s.kind, s.source, slices.Index(e.own, s.pub), -1
-		x.Slot, x.Agreed, x.Later, x.Rests, x.Lost = s.slot, s.agreed, s.later, s.rests, s.lost
-		if s.shows != nil {
-			x.Shows = s.shows.index
+		x.MID, x.Kind, x.Source, x.Own, x.Shows = s.mid, s.kind, s.source, slices.Index(e.publications, s.pub), -1
+		x.Slot, x.Agreed, x.Later, x.Lost = s.slot != nil, s.negotiated, s.deferred, s.lost
+		if x.Slot && s.slot.track != nil {
+			x.Shows, x.Rests = indices[s.slot.track], s.slot.paused
 		}
 	}
 }

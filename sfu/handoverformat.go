@@ -80,12 +80,7 @@ type endpointState struct {
 	SpeakerID   uint64
 	Circle      string
 	Stage       int // position among the last speakers, from 1; 0: has not spoken
-	Answers     bool
-	Number      int
-	Offered     int
-	Outstanding bool
-	Dirty       bool
-	Restart     bool
+	Negotiation negotiationState
 	Ranking     int         // index in Rankings
 	Certificate Fingerprint // the server's, as it was offered
 	Transport   []byte      // with SRTP keys
@@ -304,12 +299,12 @@ func (s *conferenceState) codeEndpoint(c *plain.Coder, e *endpointState) {
 	plain.Int(c, &e.State)
 	plain.Int(c, &e.SpeakerID)
 	plain.Text(c, &e.Circle)
-	c.Bool(&e.Answers)
-	plain.Int(c, &e.Number)
-	plain.Int(c, &e.Offered)
-	c.Bool(&e.Outstanding)
-	c.Bool(&e.Dirty)
-	c.Bool(&e.Restart)
+	c.Bool(&e.Negotiation.clientOffers)
+	plain.Int(c, &e.Negotiation.number)
+	plain.Int(c, &e.Negotiation.offered)
+	c.Bool(&e.Negotiation.haveLocalOffer)
+	c.Bool(&e.Negotiation.needed)
+	c.Bool(&e.Negotiation.restartICE)
 	plain.Text(c, &e.Certificate.Algorithm)
 	plain.Text(c, &e.Certificate.Value)
 	c.Blob(&e.Transport)
@@ -416,7 +411,7 @@ func inRange(i, n int) bool { return i >= 0 && i < n }
 
 // valid checks an endpoint against a track table of the given length.
 func (e *endpointState) valid(tracks int) bool {
-	if _, err := e.remoteParams(); err != nil || !inRange(e.Offered, len(e.Sections)+1) {
+	if _, err := e.remoteParams(); err != nil || !inRange(e.Negotiation.offered, len(e.Sections)+1) {
 		return false
 	}
 	homes := make([]int, len(e.Own))

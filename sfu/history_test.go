@@ -102,6 +102,7 @@ func runHistory(t *testing.T, seed int) []byte {
 		}
 		h.recordEvents()
 		h.recordBindings()
+		sfu.CheckInvariants(t, h.node)
 	}
 	return h.transcript
 }

@@ -52,12 +52,12 @@ func (m migration) listMovable(c *conference) (endpoints []*endpoint, tracks flo
 		return nil, 0
 	}
 	for _, e := range c.endpoints {
-		if e.shard != m.from || e.state != StateConnected {
+		if e.shard != m.from || e.transport.state != StateConnected {
 			continue
 		}
-		endpoints, tracks = append(endpoints, e), tracks+float64(len(e.own))
-		for _, s := range e.sections {
-			if s.shows != nil && !s.rests && !s.shows.muted {
+		endpoints, tracks = append(endpoints, e), tracks+float64(len(e.publications))
+		for _, s := range e.slots {
+			if s.isSending() && !s.track.muted {
 				tracks++
 			}
 		}
@@ -71,7 +71,7 @@ func (m migration) moveConference(c *conference, share float64) (moved int) {
 	defer c.mu.Unlock()
 	endpoints, _ := m.listMovable(c)
 	// Publishers last: moving one interrupts all subscribers that stay.
-	slices.SortFunc(endpoints, func(a, b *endpoint) int { return len(a.own) - len(b.own) })
+	slices.SortFunc(endpoints, func(a, b *endpoint) int { return len(a.publications) - len(b.publications) })
 	if endpoints = dropPartialTransports(endpoints[:int(share*float64(len(endpoints)))]); len(endpoints) == 0 {
 		return 0
 	}
@@ -87,28 +87,28 @@ func (m migration) moveConference(c *conference, share float64) (moved int) {
 		})
 	})
 	for s, e := range unbound {
-		e.rest(s, false)
+		e.applyBinding(s, binding{track: s.track})
 	}
-	c.flush(nil)
+	c.legs.flush(nil)
 	return moved
 }
 
 // unbindCrossingSlots unbinds and returns the slots of which either the subscriber or the publisher
 // moves, but not both. Afterwards no moving track has a mirror.
-func (m migration) unbindCrossingSlots(c *conference, endpoints []*endpoint) map[*section]*endpoint {
-	moves, unbound := make(map[*endpoint]bool), make(map[*section]*endpoint)
+func (m migration) unbindCrossingSlots(c *conference, endpoints []*endpoint) map[*slot]*endpoint {
+	moves, unbound := make(map[*publisher]bool), make(map[*slot]*endpoint)
 	for _, e := range endpoints {
-		moves[e] = true
+		moves[&e.publisher] = true
 	}
 	for _, e := range c.endpoints {
-		for _, s := range e.sections {
-			if s.shows != nil && !s.rests && moves[e] != moves[s.shows.owner] {
-				e.rest(s, true)
+		for _, s := range e.slots {
+			if s.isSending() && moves[&e.publisher] != moves[s.track.owner] {
+				e.applyBinding(s, binding{s.track, true})
 				unbound[s] = e
 			}
 		}
 	}
-	c.flush(nil)
+	c.legs.flush(nil)
 	for _, s := range c.node.shards {
 		if s != m.from {
 			s.finish(func(int64) { s.publish() })
@@ -126,11 +126,11 @@ func (m migration) transferEndpoints(c *conference, endpoints []*endpoint) bool 
 		peers    []*forward.Peer
 	)
 	for _, e := range endpoints {
-		if !e.sess.Ready() {
+		if !e.transport.session.Ready() {
 			return false
 		}
-		if peers = append(peers, e.peer); e.shared.isFirst(e) {
-			ids, sessions = append(ids, e.session), append(sessions, e.sess)
+		if peers = append(peers, e.peer); e.transport.shared.isFirst(e) {
+			ids, sessions = append(ids, e.transport.id), append(sessions, e.transport.session)
 		}
 	}
 	if !m.from.dtls.Transfer(ids, m.to.dtls) {
@@ -142,7 +142,7 @@ func (m migration) transferEndpoints(c *conference, endpoints []*endpoint) bool 
 	n.places.reassign(ids, transport.MoveSessions(sessions, m.to.mux), m.to)
 	for _, e := range endpoints {
 		e.shard = m.to
-		for _, p := range e.own {
+		for _, p := range e.publications {
 			if local := p.mirrors[m.from]; local != nil {
 				p.mirrors = map[*shard]*mirrored{m.to: local}
 			}

@@ -19,7 +19,7 @@ func (p *publication) reach(s *shard) *mirrored {
 			m.mirror = forward.NewMirror(p.media, s.router, at.out[s.index], s.out[at.index], p.muted)
 			m.track = m.mirror.Track()
 			at.post(func(int64) { m.origin.AddMirror(m.mirror) })
-			p.owner.conf.fresh[at.index] = true
+			p.owner.conf.legs.newMirrors[at] = true
 		}
 		if p.mirrors == nil {
 			p.mirrors = make(map[*shard]*mirrored)

@@ -75,31 +75,26 @@ func (c *Conference) JoinOffered(ctx context.Context, o OfferedJoin) (*Endpoint,
 func (e *Endpoint) RestartOffered(ctx context.Context, p ICEParams) (ICEParams, error) {
 	var out ICEParams
 	err := e.do(ctx, func(e *endpoint) error {
-		if !e.answers || e.state == StateFailed {
+		if !e.negotiation.clientOffers || e.transport.state == StateFailed {
 			return fmt.Errorf("%w: no transport to restart", ErrClosed)
 		}
-		remote := e.remote
+		remote := e.transport.remote
 		remote.Ufrag, remote.Pwd = p.Ufrag, p.Pwd
 		err := e.shard.call(func(now int64) error {
 			if !remote.Valid() {
 				return transport.ErrRemoteParams
 			}
-			e.local = e.sess.Restart()
-			return e.sess.SetRemote(remote, now)
+			e.transport.local = e.transport.session.Restart()
+			return e.transport.session.SetRemote(remote, now)
 		})
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrBadOffer, err)
 		}
-		e.remote, e.ranking = remote, e.ranking.restart(e.conf.succession.ranking)
-		out = e.ice()
+		e.transport.remote, e.transport.ranking = remote, e.transport.ranking.restart(e.conf.succession.ranking)
+		out = e.transport.describeICE(e.conf.node)
 		return nil
 	})
 	return out, err
-}
-
-// ice is what the client needs to reach the endpoint.
-func (e *endpoint) ice() ICEParams {
-	return ICEParams{Ufrag: e.local.Ufrag, Pwd: e.local.Pwd, Candidates: e.ranking.candidates(e.conf.node)}
 }
 
 // answering is an offer on its way to an answer.
@@ -115,10 +110,8 @@ type answering struct {
 
 // arriving is what the client publishes in a section, lowest resolution first.
 type arriving struct {
-	pub    *publication
-	sent   *AnswerSection
-	codecs []forward.CodecMap
-	rids   []string
+	answeredSection
+	rids []string
 }
 
 func newAnswering(o *OfferedJoin) *answering {
@@ -132,8 +125,8 @@ func (a *answering) begin(e *endpoint) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrBadOffer, err)
 	}
-	e.answers = true
-	e.remote = transport.RemoteParams{Ufrag: offer.ICE.Ufrag, Pwd: offer.ICE.Pwd, Fingerprint: fp}
+	e.negotiation.clientOffers = true
+	e.transport.remote = transport.RemoteParams{Ufrag: offer.ICE.Ufrag, Pwd: offer.ICE.Pwd, Fingerprint: fp}
 	if len(offer.Sections) > maxSections {
 		return fmt.Errorf("%w: %d m-sections, the maximum is %d", ErrBadOffer, len(offer.Sections), maxSections)
 	}
@@ -147,7 +140,7 @@ func (a *answering) begin(e *endpoint) error {
 			return err
 		}
 	}
-	if len(e.sections) == 0 {
+	if len(e.negotiation.sections) == 0 {
 		return fmt.Errorf("%w: no m-section with a supported codec", ErrBadOffer)
 	}
 	if err := checkSharedCodec(e, e.conf.publications[a.join.Requires]); err != nil {
@@ -158,16 +151,16 @@ func (a *answering) begin(e *endpoint) error {
 	})
 	cname := token(10)
 	err = e.open(cname, func(now int64) error {
-		e.sess.PeerOffers()
+		e.transport.session.PeerOffers()
 		if len(legs) == 0 {
-			transport.SetPublishOnly(e.sess)
+			transport.SetPublishOnly(e.transport.session)
 		}
 		if offer.SetupPassive {
-			if err := transport.SetDTLSClient(e.sess); err != nil {
+			if err := transport.SetDTLSClient(e.transport.session); err != nil {
 				return err
 			}
 		}
-		if err := e.sess.SetRemote(e.remote, now); err != nil {
+		if err := e.transport.session.SetRemote(e.transport.remote, now); err != nil {
 			return fmt.Errorf("%w: %w", ErrBadOffer, err)
 		}
 		e.peer.SetExtensions(a.ext)
@@ -177,11 +170,11 @@ func (a *answering) begin(e *endpoint) error {
 			x.slot.leg.SetCodecs(x.slot.codecs)
 		}
 		for _, x := range a.tracks {
-			cfg := e.track(x.pub.section, x.sent, x.codecs)
+			cfg := e.configureTrack(x.answeredSection)
 			if cfg.RIDs = x.rids; len(x.rids) > 0 {
 				cfg.SSRCs = nil
 			}
-			cfg.InspectH264, cfg.ParameterSets = true, offeredParameterSets(x.sent.Codecs, x.codecs)
+			cfg.InspectH264, cfg.ParameterSets = true, offeredParameterSets(x.answer.Codecs, x.codecs)
 			x.pub.media = e.peer.NewTrack(cfg)
 		}
 		return nil
@@ -189,7 +182,7 @@ func (a *answering) begin(e *endpoint) error {
 	if err != nil {
 		return err
 	}
-	a.answer.ICE, a.answer.Fingerprint = e.ice(), e.fingerprint
+	a.answer.ICE, a.answer.Fingerprint = e.transport.describeICE(e.conf.node), e.transport.fingerprint
 	for i := range a.answer.Sections {
 		if s := &a.answer.Sections[i]; s.SSRC != 0 {
 			s.CNAME = cname
@@ -212,30 +205,30 @@ func (a *answering) section(e *endpoint, cs *ClientSection, source Source, legs 
 		return nil
 	}
 	answer.Rejected = false
-	s := &section{mid: cs.MID, kind: cs.Kind, agreed: true}
-	media := answer.Codecs
+	sec, media := section{mid: cs.MID, kind: cs.Kind, negotiated: true}, answer.Codecs
 	if fec := flexFECOf(cs.Codecs); slot && cs.Kind == Video && fec.PayloadType != 0 {
-		answer.Codecs, s.fec = append(answer.Codecs, fec), e.newSSRC()
+		answer.Codecs, answer.FECSSRC = append(answer.Codecs, fec), e.transport.newSSRC()
 	}
 	maps := codecMaps(&AnswerSection{Codecs: answer.Codecs, Direction: RecvOnly}, media)
 	if slot {
 		answer.Direction, answer.StreamID = SendOnly, "broadcast"
 		answer.Extensions = a.agreeExtensions(cs, audioExtensions, videoExtensions)
 		a.agreeCongestion(cs, &answer)
-		s.slot, s.codecs, s.ssrc = true, maps, e.newSSRC()
+		s := e.addSlot(sec, 0)
+		s.codecs, s.ssrc, s.fec = maps, e.transport.newSSRC(), answer.FECSSRC
 		if slices.ContainsFunc(maps, func(m forward.CodecMap) bool { return m.RTX != 0 }) {
-			s.rtx = e.newSSRC()
+			s.rtx = e.transport.newSSRC()
 		}
-		answer.SSRC, answer.RTXSSRC, answer.FECSSRC = s.ssrc, s.rtx, s.fec
+		answer.SSRC, answer.RTXSSRC = s.ssrc, s.rtx
 		*legs = append(*legs, newLegFor(s))
 	} else {
 		if source.Kind() != cs.Kind {
 			return fmt.Errorf("%w: source %s in an m-section of kind %s", ErrBadOffer, source, cs.Kind)
 		}
-		if e.ownSource(source) != nil {
+		if e.findSource(source) != nil {
 			return ErrConflict
 		}
-		if len(e.own) >= maxPublications {
+		if len(e.publications) >= maxPublications {
 			return ErrTooMany
 		}
 		answer.Direction, answer.Source = RecvOnly, source
@@ -249,15 +242,12 @@ func (a *answering) section(e *endpoint, cs *ClientSection, source Source, legs 
 				answer.RIDs = append(answer.RIDs, r)
 			}
 		}
-		p := &publication{
-			id: TrackID("t" + token(10)), owner: e, source: source, codecs: answer.Codecs, simulcast: len(rids) > 0, section: s,
-		}
-		s.source, s.pub, answer.Track = source, p, p.id
-		a.tracks = append(a.tracks, arriving{p, &cs.AnswerSection, maps, rids})
-		e.own = append(e.own, p)
-		e.conf.publications[p.id] = p
+		p := &publication{id: TrackID("t" + token(10)), source: source, codecs: answer.Codecs, simulcast: len(rids) > 0, section: &sec}
+		sec.source, sec.pub, answer.Track = source, p, p.id
+		a.tracks = append(a.tracks, arriving{answeredSection{&sec, &cs.AnswerSection, maps}, rids})
+		e.negotiation.addSection(&sec)
+		e.addPublication(p)
 	}
-	e.sections = append(e.sections, s)
 	a.answer.Sections = append(a.answer.Sections, answer)
 	return nil
 }
@@ -265,13 +255,11 @@ func (a *answering) section(e *endpoint, cs *ClientSection, source Source, legs 
 // settle lets the others have what the endpoint publishes. It is in the conference now.
 func (a *answering) settle(e *endpoint) {
 	for _, x := range a.tracks {
-		p := x.pub
-		p.levels = a.ext.AudioLevel != 0
-		e.conf.tap(p)
-		e.conf.published(p)
+		x.pub.levels = a.ext.AudioLevel != 0
+		e.startPublication(x.pub)
 	}
-	e.changed = slices.ContainsFunc(e.sections, func(s *section) bool { return s.slot })
-	e.bind()
+	e.slotEvents.changed = len(e.slots) > 0
+	e.conf.updateSubscribers(nil, e)
 }
 
 // agreeExtensions returns the offered header extensions that the server uses, with the client's ids. In a BUNDLE group an extension has

@@ -74,11 +74,11 @@ func checkSharedCodec(e *endpoint, p *publication) error {
 		return nil
 	}
 	var accepted []string
-	for _, s := range e.sections {
-		if !s.slot || s.kind != p.source.Kind() {
+	for _, s := range e.slots {
+		if s.kind != p.source.Kind() {
 			continue
 		}
-		if s.takes(p.media.Codec()) {
+		if s.acceptsCodec(p.media.Codec()) {
 			return nil
 		}
 		for _, m := range s.codecs {
@@ -102,7 +102,7 @@ func (codecMismatchError) Unwrap() error   { return ErrUnsupportedCodec }
 
 // logUnsharedCodec logs a subscription that a WHEP viewer cannot receive. The viewer has no channel on which it could be told.
 func logUnsharedCodec(e *endpoint, p *publication) {
-	if !e.answers {
+	if !e.negotiation.clientOffers {
 		return
 	}
 	if err := checkSharedCodec(e, p); err != nil {

@@ -3,7 +3,6 @@ package sfu
 import (
 	"fmt"
 	"slices"
-	"strconv"
 )
 
 // In a pass-through conference, media is double-encrypted (RFC 8723) and keeps its publisher's
@@ -23,9 +22,10 @@ func checkPassThrough(c *conference, passThrough bool) error {
 
 // checkPublishedSSRCs checks that the answer names one unused SSRC for each new publication. A
 // section may keep the SSRC of its previous publication.
-func checkPublishedSSRCs(c *conference, claims map[*section][]uint32) error {
+func checkPublishedSSRCs(c *conference, publications []answeredSection) error {
 	var seen []uint32
-	for s, ssrcs := range claims {
+	for _, s := range publications {
+		ssrcs := s.answer.SSRCs
 		if len(ssrcs) != 1 || ssrcs[0] == 0 {
 			return fmt.Errorf("%w: m-section %s of a PERC meeting needs one SSRC", ErrBadAnswer, s.mid)
 		}
@@ -35,7 +35,7 @@ func checkPublishedSSRCs(c *conference, claims map[*section][]uint32) error {
 		}
 		used := slices.Contains(seen, ssrc)
 		for _, e := range c.endpoints {
-			used = used || e.ssrcs[ssrc]
+			used = used || e.transport.ssrcs[ssrc]
 		}
 		if used {
 			return fmt.Errorf("%w: SSRC %d is already used in this meeting", ErrBadAnswer, ssrc)
@@ -45,35 +45,28 @@ func checkPublishedSSRCs(c *conference, claims map[*section][]uint32) error {
 	return nil
 }
 
-// dedicatedSlot returns the slot of e in which p can be sent. If there is none yet, it prepares one
-// for the next offer and returns nil. It also returns nil if the client refused the slot or has no
-// m-section left.
-func dedicatedSlot(e *endpoint, p *publication) *section {
-	origin := p.section
-	var s *section
-	for _, x := range e.sections {
-		switch {
-		case !x.slot || x.kind != origin.kind:
-		case x.origin == origin && x.ssrc == origin.ssrc:
-			if x.agreed && x.takes(p.media.Codec()) {
-				return x
-			}
-			return nil
-		case s == nil && x.shows == nil && (x.origin == nil || x.origin.ssrc != x.ssrc):
-			s = x // unused, or its SSRC is retired
-		}
+func (s *slot) isDedicatedTo(origin *section) bool {
+	return s.origin == origin && s.ssrc == origin.ssrc
+}
+
+// dedicateSlot prepares a slot with the SSRC of a publisher's m-section for the next offer, unless e
+// has been offered that SSRC or has no m-section left.
+func dedicateSlot(e *endpoint, origin *section) {
+	i := slices.IndexFunc(e.slots, func(s *slot) bool { // unused, or its SSRC is retired
+		return s.kind == origin.kind && s.track == nil && (s.origin == nil || s.origin.ssrc != s.ssrc)
+	})
+	if e.transport.ssrcs[origin.ssrc] || i < 0 && e.negotiation.isFull() {
+		return
 	}
-	if e.ssrcs[origin.ssrc] || s == nil && len(e.sections) >= maxSections {
-		return nil
+	if i < 0 {
+		i = len(e.slots)
+		e.addSlot(section{kind: origin.kind}, len(e.negotiation.sections))
 	}
-	if s == nil {
-		s = &section{mid: strconv.Itoa(len(e.sections)), kind: origin.kind, slot: true, pair: len(e.sections)}
-		e.sections = append(e.sections, s)
-	}
-	e.ssrcs[origin.ssrc] = true
-	s.origin, s.ssrc, s.codecs, s.agreed, s.later = origin, origin.ssrc, nil, false, e.outstanding
+	s := e.slots[i]
+	s.origin, s.ssrc, s.codecs, e.transport.ssrcs[origin.ssrc] = origin, origin.ssrc, nil, true
+	e.negotiation.renegotiateSection(&s.section)
 	if s.kind == Video {
-		s.rtx = e.newSSRC()
+		s.rtx = e.transport.newSSRC()
 	}
 	legs := newLegs{newLegFor(s)}
 	e.shard.post(func(now int64) {
@@ -82,6 +75,4 @@ func dedicatedSlot(e *endpoint, p *publication) *section {
 		}
 		legs.open(e)
 	})
-	e.dirty = true
-	return nil
 }

@@ -20,7 +20,7 @@ type PathQuality struct {
 // measure runs on the endpoint's shard, with the conference's lock held. Jitter is that of the
 // steadiest track, because an encoder adds jitter of its own.
 func (q *PathQuality) measure(e *endpoint) {
-	switch path, selected := e.sess.Path(); {
+	switch path, selected := e.transport.session.Path(); {
 	case !selected:
 	case path.Way == udp.Stream:
 		q.Transport = "tcp"
@@ -35,7 +35,7 @@ func (q *PathQuality) measure(e *endpoint) {
 		}
 	}
 	var expected, received uint64
-	for _, p := range e.own {
+	for _, p := range e.publications {
 		if p.fares != nil {
 			m := &p.fares.latest
 			expected, received, q.UplinkLimited = expected+m.expected, received+m.received, q.UplinkLimited || m.limited
@@ -43,7 +43,7 @@ func (q *PathQuality) measure(e *endpoint) {
 		}
 	}
 	q.UplinkLoss = measureLoss(expected, received)
-	for _, s := range e.sections {
+	for _, s := range e.slots {
 		if s.fares != nil && s.fares.latest.score > 0 {
 			q.DownlinkLoss, q.DownlinkLimited = s.fares.last.PathLoss, q.DownlinkLimited || s.fares.latest.limited
 			lower(&q.DownlinkJitter, s.fares.latest.jitter)
@@ -68,7 +68,7 @@ func ReadQuality(conference string, n *Node) []EndpointInfo {
 	infos := make([]EndpointInfo, 0, len(c.endpoints))
 	_ = c.shards(func(_ *shard, es []*endpoint, _ int64) error { // only a shard that has ended fails
 		for _, e := range es {
-			infos = append(infos, EndpointInfo{Participant: e.id, State: e.state, RoundTripNS: e.peer.RoundTrip(), Quality: summarizeQuality(e)})
+			infos = append(infos, EndpointInfo{Participant: e.id, State: e.transport.state, RoundTripNS: e.peer.RoundTrip(), Quality: summarizeQuality(e)})
 		}
 		return nil
 	})

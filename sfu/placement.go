@@ -224,7 +224,7 @@ func (n *Node) place(e *endpoint) error {
 	}
 	n.sampled.updateLoads(n.loads, n.shards, now)
 	i := choose(n.loads, on, n.cfg.Together, &n.placement)
-	if !n.places.enter(e.session, n.shards[i]) { // on two shards, it would use every index twice
+	if !n.places.enter(e.transport.id, n.shards[i]) { // on two shards, it would use every index twice
 		return fmt.Errorf("sfu: %w", transport.ErrDuplicate)
 	}
 	n.sessions++
@@ -235,7 +235,7 @@ func (n *Node) place(e *endpoint) error {
 
 // displace takes an endpoint that was placed, and is there no more, off its shard's account.
 func (n *Node) displace(e *endpoint) {
-	n.places.remove(e.session)
+	n.places.remove(e.transport.id)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.sessions--

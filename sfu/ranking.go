@@ -164,17 +164,6 @@ func (s *succession) applyJoin(nodes []StandbyNode) error {
 	return s.set(nodes)
 }
 
-// iceOffer is what an endpoint's client has been offered for ICE.
-type iceOffer struct {
-	shared *sharedTransport // nil if the endpoint has its own
-
-	ranking     *ranking
-	restart     bool     // the next offer has new credentials and the conference's ranking
-	settled     bool     // a pair is known to be selected under the current credentials
-	refreshed   *ranking // the conference's ranking at the last restart by RefreshStandby
-	unreachedAt int64    // since when the standby has reported the client as unreached; 0: it does not
-}
-
 // SetStandbys sets the nodes that may take the conference over, in order of succession; at most three.
 // It sends no offer: the list reaches a client with its first offer or an ICE restart.
 func (c *Conference) SetStandbys(ctx context.Context, nodes []StandbyNode) error {
@@ -211,27 +200,27 @@ func (c *Conference) RefreshStandby(ctx context.Context, unreached []Participant
 	for _, e := range conf.endpoints {
 		switch {
 		case !slices.Contains(unreached, e.id):
-			e.unreachedAt = 0
-		case e.unreachedAt == 0:
-			e.unreachedAt = now
+			e.transport.unreachedAt = 0
+		case e.transport.unreachedAt == 0:
+			e.transport.unreachedAt = now
 		}
-		if e.answers || e.state > StateConnected {
+		if e.negotiation.clientOffers || e.transport.state > StateConnected {
 			continue
 		}
-		ranked := slices.ContainsFunc(e.ranking.Successors, list.Successors[0].equal)
+		ranked := slices.ContainsFunc(e.transport.ranking.Successors, list.Successors[0].equal)
 		switch {
-		case e.refreshed == list:
+		case e.transport.refreshed == list:
 			if isRestarting(e) {
 				pending++
 			}
-		case !ranked || e.unreachedAt != 0 && now-e.unreachedAt >= unreachedGrace:
+		case !ranked || e.transport.unreachedAt != 0 && now-e.transport.unreachedAt >= unreachedGrace:
 			if !ranked || !isRestarting(e) {
-				e.restart, e.dirty = true, true
-				e.offer()
+				e.negotiation.requestICERestart()
+				e.sendOffer()
 			}
-			e.refreshed = list
+			e.transport.refreshed = list
 			pending++
-		case e.unreachedAt != 0:
+		case e.transport.unreachedAt != 0:
 			pending++
 		}
 	}
@@ -240,12 +229,12 @@ func (c *Conference) RefreshStandby(ctx context.Context, unreached []Participant
 
 // isRestarting reports whether an ICE restart of e is waiting for its offer or for a new pair.
 func isRestarting(e *endpoint) bool {
-	if e.restart || e.shared != nil && e.outstanding {
+	if e.negotiation.restartICE || e.transport.shared != nil && e.negotiation.haveLocalOffer {
 		return true
 	}
-	if e.settled {
+	if e.transport.settled {
 		return false
 	}
-	e.shard.finish(func(int64) { e.settled = transport.Settled(e.sess) })
-	return !e.settled
+	e.shard.finish(func(int64) { e.transport.settled = transport.Settled(e.transport.session) })
+	return !e.transport.settled
 }

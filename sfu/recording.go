@@ -136,7 +136,10 @@ func (c *conference) tap(p *publication) {
 		return
 	}
 	s, media := p.owner.shard, p.media
-	keys := &tapKeys{shard: s, session: p.owner.session}
+	keys := &tapKeys{shard: s}
+	if e := c.endpoints[p.owner.id]; e != nil && p.owner == &e.publisher {
+		keys.session = e.transport.id
+	}
 	ring := c.recording.Add(record.TrackOptions{
 		ID: string(p.id), Participant: string(p.owner.id), Name: p.owner.label, Source: string(p.source), Kind: p.source.Kind(),
 		Encrypted: p.encrypted, Epoch: c.node.epoch, Keys: keys,
@@ -186,7 +189,7 @@ func (c *conference) stopRecording(why record.Reason) {
 	c.recording = nil
 	_ = c.shards(func(_ *shard, es []*endpoint, now int64) error { // a shard that has ended puts nothing into rings any more
 		for _, e := range es {
-			for _, p := range e.own {
+			for _, p := range e.publications {
 				if p.media != nil {
 					p.media.Untap(now)
 				}

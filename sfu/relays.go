@@ -49,15 +49,15 @@ func avoidRelay(lost transport.LostRelay, c *conference) {
 	var stranded []*endpoint
 	_ = c.shards(func(_ *shard, es []*endpoint, now int64) error { // only a shard that has ended fails
 		for _, e := range es {
-			if transport.Settled(e.sess) && !lost.Avoid(e.sess, now) && !e.answers {
+			if transport.Settled(e.transport.session) && !lost.Avoid(e.transport.session, now) && !e.negotiation.clientOffers {
 				stranded = append(stranded, e)
 			}
 		}
 		return nil
 	})
 	for _, e := range stranded {
-		e.restart, e.dirty = true, true
-		e.offer()
+		e.negotiation.requestICERestart()
+		e.sendOffer()
 	}
 }
 

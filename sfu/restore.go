@@ -17,10 +17,11 @@ type takeover struct {
 	of    map[*endpoint]*restoring
 	order []*endpoint // as in state
 
-	shared     map[sharedReference]*sharedTransport
-	tracks     map[*publication]*forward.TrackState
-	sameSocket bool                // this process has inherited the media port of the frozen owner
-	relay      transport.LostRelay // addresses of the previous owner, whose TURN allocations end with it
+	publications []*publication // by their index in the state; nil where one has ended
+	shared       map[sharedReference]*sharedTransport
+	tracks       map[*publication]*forward.TrackState
+	sameSocket   bool                // this process has inherited the media port of the frozen owner
+	relay        transport.LostRelay // addresses of the previous owner, whose TURN allocations end with it
 }
 
 // restoring is an endpoint during a takeover.
@@ -45,9 +46,14 @@ func (t *takeover) run(sessions map[transport.SessionID]*standbySession) error {
 		t.addEndpoint(&st.Endpoints[i], sessions)
 	}
 	restoreBridge(c, st.Bridge, t.tracks)
+	for _, id := range st.Tracks {
+		t.publications = append(t.publications, c.publications[id])
+	}
 	for _, e := range t.order {
 		for _, v := range t.of[e].state.Views {
-			e.view(View{Track: st.Tracks[v.Track], Width: v.Width, Height: v.Height, Pinned: v.Pinned})
+			if p := t.publications[v.Track]; p != nil {
+				e.setTile(p, newTile(v.Width, v.Height, v.Pinned))
+			}
 		}
 	}
 	if err := t.startMedia(); err != nil {
@@ -67,45 +73,52 @@ func (t *takeover) addEndpoint(es *endpointState, sessions map[transport.Session
 	}
 	c, ss := t.conf, sessions[ref.session]
 	e := &endpoint{
-		conf: c, id: es.ID, label: es.Label, shard: ss.shard, session: ref.session, sess: ss.ice.Session(), state: es.State,
-		speakerID: es.SpeakerID, answers: es.Answers, number: es.Number, outstanding: es.Outstanding, dirty: es.Dirty,
-		offered: es.Offered, fingerprint: es.Certificate, videos: es.Videos, ssrcs: map[uint32]bool{},
-		restored: true, moved: true, iceOffer: iceOffer{restart: es.Restart, ranking: &t.state.Rankings[es.Ranking]},
+		publisher: publisher{conf: c, id: es.ID, label: es.Label, speakerID: es.SpeakerID, shard: ss.shard},
+		transport: endpointTransport{
+			id: ref.session, session: ss.ice.Session(), state: es.State, ssrcs: map[uint32]bool{},
+			fingerprint: es.Certificate, lacksDTLS: true, ranking: &t.state.Rankings[es.Ranking],
+		},
+		negotiation:  negotiation{negotiationState: es.Negotiation},
+		subscription: subscription{maxVideos: es.Videos},
+		grades:       reportedGrades{restored: true},
 	}
 	if shared {
 		t.attachEndpoint(e, ref)
 	}
-	e.ssrcs[es.Peer.LocalSSRC] = true
-	e.remote, _ = es.remoteParams()
+	e.transport.ssrcs[es.Peer.LocalSSRC] = true
+	e.transport.remote, _ = es.remoteParams()
 	for i := range es.Own {
 		ps := &es.Own[i]
 		p := &publication{
-			id: ps.ID, owner: e, source: ps.Source, simulcast: ps.Simulcast, encrypted: ps.Encrypted, muted: ps.Muted, live: ps.Track.Live,
+			id: ps.ID, source: ps.Source, simulcast: ps.Simulcast, encrypted: ps.Encrypted, muted: ps.Muted, live: ps.Track.Live,
 			levels: ps.Source == Microphone && es.Peer.Extensions.AudioLevel != 0,
 		}
 		for _, name := range ps.Codecs {
 			k, _ := codecByName(name)
 			p.codecs = append(p.codecs, k)
 		}
-		e.own, c.publications[p.id], t.tracks[p] = append(e.own, p), p, &ps.Track
+		e.addPublication(p)
+		t.tracks[p] = &ps.Track
 	}
 	var pairs [Video + 1]int
-	sections := make([]section, len(es.Sections))
 	for i := range es.Sections {
-		x, s := &es.Sections[i], &sections[i]
-		*s = section{mid: x.MID, kind: x.Kind, data: x.Kind == 0, lost: x.Lost, source: x.Source, agreed: x.Agreed, later: x.Later, slot: x.Slot}
+		x := &es.Sections[i]
+		sec := section{mid: x.MID, kind: x.Kind, ssrc: x.Leg.SSRC, negotiated: x.Agreed, deferred: x.Later, source: x.Source, lost: x.Lost}
 		if x.Slot {
-			s.pair, s.ssrc, s.rtx, s.fec, s.codecs = pairs[x.Kind], x.Leg.SSRC, x.Leg.RTX, x.Leg.FEC, x.Leg.Codecs
+			s := e.addSlot(sec, pairs[x.Kind])
+			s.rtx, s.fec, s.codecs = x.Leg.RTX, x.Leg.FEC, x.Leg.Codecs
 			pairs[x.Kind]++
-			e.ssrcs[s.ssrc], e.ssrcs[s.rtx], e.ssrcs[s.fec] = true, true, true
-		} else if x.Own >= 0 {
-			s.pub = e.own[x.Own]
+			e.transport.ssrcs[s.ssrc], e.transport.ssrcs[s.rtx], e.transport.ssrcs[s.fec] = true, true, true
+			continue
+		}
+		s := new(sec)
+		if e.negotiation.addSection(s); x.Own >= 0 {
+			s.pub = e.publications[x.Own]
 			s.pub.section = s
 		}
-		e.sections = append(e.sections, s)
 	}
-	c.endpoints[e.id], c.speakers[e.speakerID] = e, e
-	c.seat(e, es.Circle)
+	c.endpoints[e.id] = e
+	e.joinGroup(es.Circle)
 	t.of[e], t.order = &restoring{state: es, standby: ss.ice}, append(t.order, e)
 }
 
@@ -140,11 +153,11 @@ func (t *takeover) startMedia() error {
 // restorePeers loads the keys and restores what the endpoints publish.
 func (t *takeover) restorePeers(s *shard, es []*endpoint, now int64) error {
 	for _, e := range es {
-		if !e.shared.isFirst(e) {
+		if !e.transport.shared.isFirst(e) {
 			continue
 		}
-		if e.shared != nil {
-			forward.ShareSession(e.sess)
+		if e.transport.shared != nil {
+			forward.ShareSession(e.transport.session)
 		}
 		r := t.of[e]
 		if err := r.standby.Load(transport.NewCheckpoint(r.state.Transport), t.state.Lease, now); err != nil {
@@ -153,9 +166,9 @@ func (t *takeover) restorePeers(s *shard, es []*endpoint, now int64) error {
 	}
 	for _, e := range es {
 		r := t.of[e]
-		e.peer = s.router.NewPeer(e.sess, r.state.Peer.LocalSSRC, r.state.Peer.CNAME, e)
-		e.local = e.sess.Local()
-		for i, p := range e.own {
+		e.peer = s.router.NewPeer(e.transport.session, r.state.Peer.LocalSSRC, r.state.Peer.CNAME, e)
+		e.transport.local = e.transport.session.Local()
+		for i, p := range e.publications {
 			if !r.state.Own[i].Open {
 				continue
 			}
@@ -179,20 +192,21 @@ func (t *takeover) restorePeers(s *shard, es []*endpoint, now int64) error {
 func (t *takeover) bindSlots() {
 	c := t.conf
 	for _, e := range t.order {
-		for _, p := range e.own {
+		for _, p := range e.publications {
 			if p.media != nil {
-				c.enter(p)
+				c.catalog.add(p)
 			}
 		}
 		r := t.of[e]
-		r.shown = make([]*mirrored, len(e.sections))
-		for i, s := range e.sections {
-			x := &r.state.Sections[i]
-			if !s.slot || x.Shows < 0 {
+		r.shown = make([]*mirrored, len(e.negotiation.sections))
+		for i, sec := range e.negotiation.sections {
+			s, x := sec.slot, &r.state.Sections[i]
+			if s == nil || x.Shows < 0 {
 				continue
 			}
-			if p := c.publications[t.state.Tracks[x.Shows]]; p != nil && p.media != nil {
-				if s.shows, s.rests = p, x.Rests; !s.rests {
+			if p := t.publications[x.Shows]; p != nil && p.media != nil {
+				e.setSubscribed(p, true) // a track reaches its slots through its subscribers
+				if s.track, s.paused = p, x.Rests; !s.paused {
 					r.shown[i] = p.reach(e.shard)
 				}
 			}
@@ -205,20 +219,21 @@ func (t *takeover) restoreLegs(_ *shard, es []*endpoint, now int64) error {
 	resumed := make(map[*mirrored]bool)
 	for _, e := range es {
 		r := t.of[e]
-		for i, s := range e.sections {
-			if !s.slot {
+		for i, sec := range e.negotiation.sections {
+			s := sec.slot
+			if s == nil {
 				continue
 			}
 			var track *forward.Track
 			if m := r.shown[i]; m != nil {
 				if track = m.track; m.mirror != nil && !resumed[m] {
 					resumed[m] = true
-					m.mirror.Resume(t.tracks[s.shows], now)
+					m.mirror.Resume(t.tracks[s.track], now)
 				}
 			}
 			s.leg = e.peer.RestoreLeg(r.state.Sections[i].Leg, track, int64(t.state.Lease), now)
 			if track != nil {
-				forward.RestoreView(s.leg, e.viewOf(s.shows))
+				forward.RestoreView(s.leg, e.subscription.getView(s.track))
 			}
 		}
 	}
@@ -228,19 +243,19 @@ func (t *takeover) restoreLegs(_ *shard, es []*endpoint, now int64) error {
 // activateSessions nominates the pairs that the clients keep with this node.
 func (t *takeover) activateSessions(_ *shard, es []*endpoint, now int64) error {
 	for _, e := range es {
-		if !e.shared.isFirst(e) {
+		if !e.transport.shared.isFirst(e) {
 			continue
 		}
 		r := t.of[e]
-		if e.state == StateFailed {
+		if e.transport.state == StateFailed {
 			r.standby.Fail()
 		}
-		t.relay.Avoid(e.sess, now)
+		t.relay.Avoid(e.transport.session, now)
 		r.follows = r.standby.Activate(t.sameSocket, now) && !slices.Contains(t.relay, r.standby.Client().Addr())
-		r.failed = e.sess.State() >= StateFailed
+		r.failed = e.transport.session.State() >= StateFailed
 		r.resumeData(e)
-		if e.shared != nil {
-			for _, other := range e.shared.endpoints {
+		if e.transport.shared != nil {
+			for _, other := range e.transport.shared.endpoints {
 				t.of[other].follows, t.of[other].failed = r.follows, r.failed
 			}
 		}
@@ -258,24 +273,18 @@ func (t *takeover) requestKeyFrames(_ *shard, es []*endpoint, now int64) error {
 
 // restoreSubscriptions restores the subscriptions and the order of the last speakers.
 func (t *takeover) restoreSubscriptions() {
-	c := t.conf
-	tracks := make([]*publication, len(t.state.Tracks))
-	for i, id := range t.state.Tracks {
-		tracks[i] = c.publications[id]
-	}
-	for _, e := range t.order {
+	for _, e := range slices.SortedFunc(slices.Values(t.order), func(a, b *endpoint) int { return t.of[a].state.Stage - t.of[b].state.Stage }) {
 		es := t.of[e].state
 		for _, i := range es.Wants {
-			if p := tracks[i]; p != nil && p.owner != e {
-				e.want(p)
+			if p := t.publications[i]; p != nil && p.owner != &e.publisher {
+				e.setSubscribed(p, true)
 			}
 		}
+		e.group.updateLimited(e, Audio)
+		e.group.updateLimited(e, Video)
 		if es.Stage > 0 {
-			e.circle.stage = append(e.circle.stage, e)
+			e.group.recent = append(e.group.recent, &e.publisher)
 		}
-	}
-	for _, g := range c.circles {
-		slices.SortFunc(g.stage, func(a, b *endpoint) int { return t.of[a].state.Stage - t.of[b].state.Stage })
 	}
 }
 
@@ -294,23 +303,23 @@ func (t *takeover) announce(own []netip.AddrPort) {
 			continue
 		}
 		if !t.sameSocket {
-			was := e.ranking
-			if e.ranking = was.advance(own); e.ranking == nil {
-				e.ranking = &ranking{Rank: min(was.Rank+1, maxRank)}
+			was := e.transport.ranking
+			if e.transport.ranking = was.advance(own); e.transport.ranking == nil {
+				e.transport.ranking = &ranking{Rank: min(was.Rank+1, maxRank)}
 				r.follows = r.follows && len(list.Successors) == 0 // else this node is offered by Config.Standby
 			}
 		}
-		for _, p := range e.own {
+		for _, p := range e.publications {
 			if p.simulcast && p.media != nil {
 				c.emit(Event{Participant: e.id, Type: EventDemand, Track: p.id, Layers: len(t.tracks[p].Layers)})
 			}
 		}
 		e.emitSlots()
-		if !r.follows && !e.answers {
-			e.restart, e.dirty = true, true
+		if !r.follows && !e.negotiation.clientOffers {
+			e.negotiation.requestICERestart()
 		}
 		e.announceDataMove()
-		e.offer()
+		e.sendOffer()
 	}
 	if st.Recording.ID != "" {
 		continueRecording(c, &st.Recording)

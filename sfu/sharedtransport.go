@@ -29,7 +29,7 @@ type sharedTransport struct {
 func findSharedTransport(key string, endpoints map[ParticipantID]*endpoint) *sharedTransport {
 	hash := sha256.Sum256([]byte(key))
 	for _, e := range endpoints {
-		if t := e.shared; t != nil && t.keyHash == hash && t.endpoints[0].state < StateFailed && len(t.endpoints) < maxSharingEndpoints {
+		if t := e.transport.shared; t != nil && t.keyHash == hash && t.endpoints[0].transport.state < StateFailed && len(t.endpoints) < maxSharingEndpoints {
 			return t
 		}
 	}
@@ -49,14 +49,15 @@ func (x *Cascade) HasTransport(ctx context.Context, conference, key string) bool
 // openEndpoint opens an endpoint on the transport, and the session with the first one. The endpoint
 // has no slots until it subscribes, as few of them do.
 func (t *sharedTransport) openEndpoint(e *endpoint) (err error) {
-	e.shared, e.ssrcs = t, t.ssrcs
+	e.transport.shared, e.transport.ssrcs = t, t.ssrcs
 	if len(t.endpoints) == 0 {
 		err = e.open(token(10), func(int64) error { return nil })
 	} else {
-		first, ssrc, cname := t.endpoints[0], e.newSSRC(), token(10)
-		e.shard, e.session, e.sess, e.local, e.fingerprint = first.shard, first.session, first.sess, first.local, first.fingerprint
+		first, ssrc, cname := t.endpoints[0], e.transport.newSSRC(), token(10)
+		own, from := &e.transport, &first.transport
+		e.shard, own.id, own.session, own.local, own.fingerprint = first.shard, from.id, from.session, from.local, from.fingerprint
 		err = e.shard.call(func(int64) error {
-			e.peer = e.shard.router.NewPeer(e.sess, ssrc, cname, e)
+			e.peer = e.shard.router.NewPeer(e.transport.session, ssrc, cname, e)
 			return nil
 		})
 	}
@@ -82,9 +83,11 @@ func (t *sharedTransport) isFirst(e *endpoint) bool { return t == nil || t.endpo
 func dropPartialTransports(endpoints []*endpoint) []*endpoint {
 	listed := map[*sharedTransport]int{}
 	for _, e := range endpoints {
-		listed[e.shared]++
+		listed[e.transport.shared]++
 	}
-	return slices.DeleteFunc(endpoints, func(e *endpoint) bool { return e.shared != nil && listed[e.shared] < len(e.shared.endpoints) })
+	return slices.DeleteFunc(endpoints, func(e *endpoint) bool {
+		return e.transport.shared != nil && listed[e.transport.shared] < len(e.transport.shared.endpoints)
+	})
 }
 
 // In a Handover, every endpoint but the first has a placeholder for its session, and all have a
@@ -98,7 +101,7 @@ type sharedReference struct {
 }
 
 func (t *sharedTransport) encodeReference() []byte {
-	b := binary.BigEndian.AppendUint64([]byte(sharedReferencePrefix), uint64(t.endpoints[0].session))
+	b := binary.BigEndian.AppendUint64([]byte(sharedReferencePrefix), uint64(t.endpoints[0].transport.id))
 	return append(b, t.keyHash[:]...)
 }
 
@@ -116,10 +119,10 @@ func (e *endpointState) decodeReference() (sharedReference, bool) {
 func (t *sharedTransport) captureSession(e *endpoint) sessionState {
 	b := make([]byte, 0, 256)
 	if t.isFirst(e) {
-		return sessionState{Participant: e.id, ID: e.session, Transport: transport.AppendICECheckpoint(b, e.sess)}
+		return sessionState{Participant: e.id, ID: e.transport.id, Transport: transport.AppendICECheckpoint(b, e.transport.session)}
 	}
-	id := e.session + transport.SessionID(e.speakerID)
-	return sessionState{Participant: e.id, ID: id, Transport: transport.AppendPlaceholderCheckpoint(b, e.sess, id)}
+	id := e.transport.id + transport.SessionID(e.speakerID)
+	return sessionState{Participant: e.id, ID: id, Transport: transport.AppendPlaceholderCheckpoint(b, e.transport.session, id)}
 }
 
 // estimateStateBytes returns the room that the transport's streams take in a checkpoint. t may be nil.
@@ -153,8 +156,8 @@ func (t *takeover) attachEndpoint(e *endpoint, ref sharedReference) {
 	if t.shared[ref] == nil {
 		t.shared[ref] = &sharedTransport{keyHash: ref.keyHash, ssrcs: map[uint32]bool{}}
 	}
-	e.shared, e.ssrcs = t.shared[ref], t.shared[ref].ssrcs
-	e.shared.endpoints = append(e.shared.endpoints, e)
+	e.transport.shared, e.transport.ssrcs = t.shared[ref], t.shared[ref].ssrcs
+	e.transport.shared.endpoints = append(e.transport.shared.endpoints, e)
 }
 
 // findPeer returns a peer of a session, or nil.

@@ -51,8 +51,8 @@ func measureVideoLoad(c *conference) videoLoad {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range c.endpoints {
-		for _, s := range e.sections {
-			if s.shows != nil && s.kind == Video && !s.rests && !s.shows.muted {
+		for _, s := range e.slots {
+			if s.track != nil && s.kind == Video && !s.paused && !s.track.muted {
 				l.slots[e.shard.index]++
 				l.total++
 			}

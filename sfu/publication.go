@@ -1,0 +1,128 @@
+package sfu
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/sotto-edge/sotto/sfu/forward"
+)
+
+// publisher is a participant as the others see it, whether its endpoint is on this node or on another.
+type publisher struct {
+	conf         *conference
+	id           ParticipantID
+	label        string
+	speakerID    uint64 // grows with each join
+	group        *breakoutGroup
+	shard        *shard // on which its packets arrive
+	publications []*publication
+}
+
+// publication is a published track. It is announced, then offered, and available once it is answered.
+type publication struct {
+	id        TrackID
+	owner     *publisher
+	source    Source
+	codecs    []Codec
+	simulcast bool
+	encrypted bool // end to end
+	muted     bool
+	live      bool
+	levels    bool           // its packets have audio levels (RFC 6464)
+	section   *section       // nil if the owner is on another node
+	media     *forward.Track // nil unless it is available; it belongs to the owner's shard
+	mirrors   map[*shard]*mirrored
+	fares     *sent // nil: the quality is unknown
+
+	subscribers []*endpoint // that have a preference for it; see endpoint.setPreference
+}
+
+func (o *publisher) findTrack(id TrackID) *publication {
+	for _, p := range o.publications {
+		if p.id == id {
+			return p
+		}
+	}
+	return nil
+}
+
+func (o *publisher) findSource(s Source) *publication {
+	for _, p := range o.publications {
+		if p.source == s {
+			return p
+		}
+	}
+	return nil
+}
+
+func (o *publisher) addPublication(p *publication) {
+	p.owner, o.publications, o.conf.publications[p.id] = o, append(o.publications, p), p
+}
+
+// startPublication gives a publication that has got its track to the recording and to its subscribers.
+func (o *publisher) startPublication(p *publication) {
+	o.conf.tap(p)
+	o.conf.catalog.add(p)
+	var affected []*endpoint
+	for _, e := range p.subscribers {
+		if e.subscription.countAvailable(p) {
+			affected = append(affected, e)
+		}
+	}
+	o.conf.updateSubscribers(nil, affected...)
+}
+
+// endPublication removes a publication, and lets other tracks have its slots.
+func (o *publisher) endPublication(p *publication) {
+	o.publications = deleteValue(o.publications, p)
+	delete(o.conf.publications, p.id)
+	o.conf.catalog.remove(p)
+	affected := slices.DeleteFunc(p.subscribers, func(e *endpoint) bool { return !e.dropTrack(p) })
+	p.subscribers = nil
+	p.end() // before the events: what arrives in a slot after them is not of p
+	o.conf.updateSubscribers(nil, affected...)
+}
+
+// mutePublication stops or resumes forwarding. A muted camera yields its slots to other videos.
+func (o *publisher) mutePublication(p *publication, muted bool) error {
+	if err := p.mute(muted); err != nil || p.source != Camera {
+		return err
+	}
+	o.conf.reselectTracks(maps.Keys(o.group.limited[Video]), Video, 0)
+	return nil
+}
+
+// leaveConference ends the publications, and removes the participant from speaker detection.
+func (o *publisher) leaveConference() {
+	o.leaveGroup()
+	for len(o.publications) > 0 {
+		o.endPublication(o.publications[0])
+	}
+	delete(o.conf.speakers, o.speakerID)
+}
+
+// catalog lists available publications in the order in which their owners joined. It leaves out
+// microphones with audio levels, which speaker detection ranks instead.
+type catalog map[Source][]*publication
+
+func (c catalog) add(p *publication) {
+	if p.source != Microphone || !p.levels {
+		i, _ := slices.BinarySearchFunc(c[p.source], p, compareJoinOrder)
+		c[p.source] = slices.Insert(c[p.source], i, p)
+	}
+}
+
+func (c catalog) remove(p *publication) { c[p.source] = deleteValue(c[p.source], p) }
+
+func compareJoinOrder(a, b *publication) int {
+	return cmp.Or(cmp.Compare(a.owner.speakerID, b.owner.speakerID), cmp.Compare(a.source, b.source))
+}
+
+// deleteValue removes the first v from a list.
+func deleteValue[T comparable](list []T, v T) []T {
+	if i := slices.Index(list, v); i >= 0 {
+		return slices.Delete(list, i, i+1)
+	}
+	return list
+}

@@ -1,0 +1,160 @@
+package sfu
+
+import (
+	"iter"
+	"slices"
+	"time"
+)
+
+// This file runs selectTracks and bindSlots for the subscribers whom a change affects, and carries the
+// result to the shards and the clients.
+
+// slotEventInterval is the least time between two EventSlots that report only a change of speakers.
+const slotEventInterval = int64(300 * time.Millisecond)
+
+// slotEventState says when a client needs an EventSlots.
+type slotEventState struct {
+	changed bool  // the bindings differ from the last event
+	delayed bool  // an event waits for slotEventInterval, in conference.delayedEvents
+	sentAt  int64 // of the last event that reported a change of speakers
+}
+
+// setPreference changes the subscription, and keeps the track's list of subscribers in step with it.
+func (e *endpoint) setPreference(p *publication, pref preference) {
+	switch old := e.subscription.swapPreference(p, pref); {
+	case old == pref:
+	case old == defaultPreference:
+		p.subscribers = append(p.subscribers, e)
+	case pref == defaultPreference:
+		p.subscribers = deleteValue(p.subscribers, e)
+	}
+}
+
+func (e *endpoint) setSubscribed(p *publication, subscribed bool) {
+	e.setPreference(p, preference{subscribed, e.subscription.getPreference(p).tile})
+}
+
+func (e *endpoint) setTile(p *publication, t tile) {
+	e.setPreference(p, preference{e.subscription.getPreference(p).subscribed, t})
+}
+
+// dropTrack forgets a publication that is about to end, and reports whether the selection may change.
+func (e *endpoint) dropTrack(p *publication) (affected bool) {
+	if k := p.source.Kind(); e.subscription.swapPreference(p, defaultPreference).subscribed && p.media != nil {
+		affected = e.subscription.available[k] == e.getLimit(k)
+	}
+	for _, s := range e.slots {
+		if s.track == p { // the end of the track unbinds the leg
+			s.binding, e.slotEvents.changed, affected = binding{}, true, true
+		}
+	}
+	return affected
+}
+
+// getLimit returns the limit of a selectionInput.
+func (e *endpoint) getLimit(k Kind) int {
+	limit := min(e.subscription.maxVideos, e.conf.node.cfg.Videos)
+	if k == Audio {
+		limit = e.conf.node.cfg.Loudest
+	}
+	if e.negotiation.clientOffers { // it gets no further slots
+		total, _ := e.countSlots(k)
+		limit = min(limit, total)
+	}
+	return limit
+}
+
+// updateSubscribers brings the slots of endpoints up to date, and sends the events and offers that are
+// due. When it returns, the shard waitFor, which may be nil, has applied the bindings.
+func (c *conference) updateSubscribers(waitFor *shard, endpoints ...*endpoint) {
+	for _, e := range endpoints {
+		for k := Audio; k <= Video; k++ {
+			e.group.updateLimited(e, k)
+			e.updateSlots(k)
+		}
+	}
+	c.legs.flush(waitFor)
+	for _, e := range endpoints {
+		if e.slotEvents.changed {
+			e.emitSlots()
+		}
+		e.sendOffer()
+	}
+}
+
+// reselectTracks is updateSubscribers for a change in the ranking of one kind of tracks. A change of
+// video is reported at once, because its tile must show the right name.
+func (c *conference) reselectTracks(endpoints iter.Seq[*endpoint], k Kind, now int64) {
+	for e := range endpoints {
+		e.updateSlots(k)
+		switch events := &e.slotEvents; {
+		case !events.changed:
+		case k == Video:
+			e.emitSlots()
+		case !e.emitSlotsIfDue(now) && !events.delayed:
+			events.delayed, events.changed = true, false
+			c.delayedEvents = append(c.delayedEvents, e)
+		}
+		e.sendOffer()
+	}
+	c.legs.flush(nil)
+}
+
+func (e *endpoint) updateSlots(k Kind) {
+	selected := selectTracks(make([]*publication, 0, maxSections), &selectionInput{
+		kind: k, limit: e.getLimit(k), subscription: &e.subscription, slots: e.slots,
+		catalog: e.conf.catalog, loudest: e.group.loudest, recent: e.group.recent,
+	})
+	changes, waiting := bindSlots(make([]slotChange, 0, 8), e.slots, k, selected, e.conf.passThrough)
+	for _, change := range changes {
+		e.applyBinding(change.slot, change.binding)
+	}
+	if len(waiting) > 0 {
+		e.growSlots(k, waiting)
+	}
+}
+
+// applyBinding frees, pauses or resumes a slot, or binds a free one. Its leg follows with legQueue.flush.
+func (e *endpoint) applyBinding(s *slot, next binding) {
+	if s.isSending() {
+		e.conf.legs.add(e.shard, legUpdate{slot: s})
+		s.track.leave(e.shard)
+	}
+	if next.isSending() {
+		e.conf.legs.add(e.shard, legUpdate{s, next.track.reach(e.shard).track, e.subscription.getView(next.track)})
+	}
+	if next.paused {
+		for _, other := range e.slots {
+			s.pauseOrder = max(s.pauseOrder, other.pauseOrder+1)
+		}
+	}
+	e.slotEvents.changed = e.slotEvents.changed || next.track != s.track
+	s.binding = next
+}
+
+// emitSlots tells the client the bindings of all its slots.
+func (e *endpoint) emitSlots() {
+	e.slotEvents.changed, e.slotEvents.delayed = false, false
+	event := Event{Participant: e.id, Type: EventSlots}
+	for _, s := range e.slots {
+		if s.negotiated && s.track != nil {
+			event.Slots = append(event.Slots, Slot{MID: s.mid, Track: s.track.id, Participant: s.track.owner.id})
+		} else if s.negotiated {
+			event.Slots = append(event.Slots, Slot{MID: s.mid})
+		}
+	}
+	e.conf.emit(event)
+}
+
+func (e *endpoint) emitSlotsIfDue(now int64) bool {
+	due := now-e.slotEvents.sentAt >= slotEventInterval
+	if due {
+		e.slotEvents.sentAt = now
+		e.emitSlots()
+	}
+	return due
+}
+
+func (c *conference) emitDelayedEvents(now int64) {
+	c.delayedEvents = slices.DeleteFunc(c.delayedEvents, func(e *endpoint) bool { return !e.slotEvents.delayed || e.emitSlotsIfDue(now) })
+}
