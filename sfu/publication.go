@@ -2,7 +2,6 @@ package sfu
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/sotto-edge/sotto/sfu/forward"
@@ -89,7 +88,8 @@ func (o *publisher) mutePublication(p *publication, muted bool) error {
 	if err := p.mute(muted); err != nil || p.source != Camera {
 		return err
 	}
-	o.conf.reselectTracks(maps.Keys(o.group.limited[Video]), Video, 0)
+	affected := slices.DeleteFunc(slices.Clone(p.subscribers), func(e *endpoint) bool { return !o.group.limited[Video][e] })
+	o.conf.reselectTracks(slices.Values(affected), Video, 0)
 	return nil
 }
 

@@ -40,15 +40,20 @@ func (e *endpoint) setTile(p *publication, t tile) {
 
 // dropTrack forgets a publication that is about to end, and reports whether the selection may change.
 func (e *endpoint) dropTrack(p *publication) (affected bool) {
-	if k := p.source.Kind(); e.subscription.swapPreference(p, defaultPreference).subscribed && p.media != nil {
-		affected = e.subscription.available[k] == e.getLimit(k)
+	k, bound := p.source.Kind(), 0
+	if !e.subscription.swapPreference(p, defaultPreference).subscribed || p.media == nil {
+		return false
 	}
 	for _, s := range e.slots {
 		if s.track == p { // the end of the track unbinds the leg
 			s.binding, e.slotEvents.changed, affected = binding{}, true, true
+		} else if s.kind == k && s.track != nil {
+			bound++
 		}
 	}
-	return affected
+	// A video may have been among the last N without a slot that takes its codec.
+	available, limit := e.subscription.available[k], e.getLimit(k)
+	return affected || available == limit || k == Video && available > limit && bound < limit
 }
 
 // getLimit returns the limit of a selectionInput.
