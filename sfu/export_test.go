@@ -163,3 +163,22 @@ func checkSubscriber(t testing.TB, e *endpoint) (references int) {
 	})
 	return references
 }
+
+// WithTrailerField calls f as a later release, which knows a further field and writes it first.
+func WithTrailerField(required bool, f func()) {
+	known := trailerFields
+	defer func() { trailerFields = known }()
+	field := declareEndpointField(1000, required, plain.Text, func(e *endpointState) *ParticipantID { return &e.ID })
+	trailerFields = append([]trailerField{field}, known...)
+	f()
+}
+
+// Reencode decodes a Handover, and encodes it in the given version.
+func Reencode(b []byte, version int) ([]byte, error) {
+	st, err := decodeHandover(b)
+	if err != nil {
+		return nil, err
+	}
+	st.Version = version
+	return st.encode(0)
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
@@ -90,5 +91,6 @@ func FuzzImport(f *testing.F) {
 	f.Add(h.Expose())
 	f.Add(h.Expose()[:len(h.Expose())/2])
 	f.Add([]byte{})
+	sfu.WithTrailerField(false, func() { f.Add(must.Get(sfu.Reencode(h.Expose(), 15))(f)) })
 	f.Fuzz(n.takeIn)
 }

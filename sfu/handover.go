@@ -40,17 +40,16 @@ func (h Handover) Expose() []byte { return h.b }
 // ICE returns the ICE-only copy of the same export. It is empty, and refused by Import, unless h has
 // the current format.
 func (h Handover) ICE() Handover {
-	prefix := icePrefix(h.b)
-	if prefix == nil {
-		return Handover{}
+	if state := findICEState(h.b); state != nil {
+		return Handover{b: encodeICEOnly(state)}
 	}
-	return Handover{b: append(slices.Clip(prefix), 0)}
+	return Handover{}
 }
 
 // ICEDigest returns a hash that changes only when an ICE-only standby needs an update.
 func (h Handover) ICEDigest() [32]byte {
-	if prefix := icePrefix(h.b); prefix != nil {
-		return sha256.Sum256(prefix)
+	if state := findICEState(h.b); state != nil {
+		return sha256.Sum256(state)
 	}
 	return sha256.Sum256(h.b)
 }
@@ -115,6 +114,7 @@ func (c *Conference) Export(ctx context.Context, mode HandoverMode) (Handover, e
 	if err != nil {
 		return Handover{}, err
 	}
+	st.Version = st.chooseVersion(conf.succession.readsTrailer(c.node))
 	if h.b, err = st.encode(conf.succession.lastSize); err != nil {
 		return Handover{}, err
 	}

@@ -123,6 +123,9 @@ type Config struct {
 		PollInterval time.Duration
 		// FindFirstJoin tells the age of a conference, which may have begun in another process.
 		FindFirstJoin func(conference string) (time.Time, bool)
+		// ReadsTrailer reports whether the next owner has announced that it reads the trailer of a
+		// Handover. It gets the ID of the first standby, or an empty one.
+		ReadsTrailer func(standby string) bool
 	}
 }
 

@@ -145,7 +145,7 @@ func TestHandoverOfAnotherVersion(t *testing.T) {
 	f, g := pair(t)
 	f.join("a", mic)
 	b := f.export(sfu.Copy).Expose()
-	for _, version := range []byte{10, 15} {
+	for _, version := range []byte{10, 16} {
 		b[7] = version
 		if _, err := g.node.Import(g.ctx, sfu.NewHandover(b)); !errors.Is(err, sfu.ErrState) || !strings.Contains(err.Error(), fmt.Sprint("version ", version)) {
 			t.Errorf("version %d: %v", version, err)

@@ -210,7 +210,7 @@ func (c *client) handOver(tracks ...*forward.Track) (restored []*forward.Track) 
 	was := c.peer.State()
 	was.Code(w)
 	c.peer.Close(c.r.now)
-	var s forward.PeerState
+	s := forward.PeerState{Estimate: was.Estimate, Skips: was.Skips}
 	r := plain.NewReader(w.Bytes())
 	s.Code(r)
 	c.peer = c.r.router.NewPeer(c.sess, s.LocalSSRC, s.CNAME, c)

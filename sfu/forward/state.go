@@ -87,7 +87,7 @@ type LegState struct {
 	Target          layer.Target
 }
 
-// Code describes the state to a Coder.
+// Code describes to a Coder the fields that every version of a handover has. Package sfu codes the others.
 func (s *PeerState) Code(c *plain.Coder) {
 	plain.Int(c, &s.LocalSSRC)
 	plain.Text(c, &s.CNAME)
@@ -103,13 +103,6 @@ func (s *PeerState) Code(c *plain.Coder) {
 			plain.List(c, &i.RIDs, plain.Text[string])
 		}
 	})
-	if !c.Before(12) {
-		plain.Int(c, &s.Estimate)
-		plain.Int(c, &s.Skips)
-	}
-	if !c.Before(14) {
-		c.Bool(&s.Extensions.AudioLacksTransportCC)
-	}
 }
 
 // Code describes the state to a Coder.
@@ -130,9 +123,6 @@ func (s *TrackState) Code(c *plain.Coder) {
 		c.Blob(&l.Reception)
 		c.Blob(&l.Structure)
 		plain.Int(c, &l.Age)
-		if c.Before(12) {
-			return
-		}
 		plain.Int(c, &l.pixels)
 		c.Bool(&l.metered)
 		for i := range l.rate {
@@ -142,7 +132,7 @@ func (s *TrackState) Code(c *plain.Coder) {
 			}
 		}
 	})
-	if !c.Before(12) && hasH264(s.Codecs) {
+	if hasH264(s.Codecs) {
 		plain.List(c, &s.parameterSets, (*plain.Coder).Blob)
 	}
 	if len(s.Layers) == 0 || len(s.Layers) > MaxLayers {

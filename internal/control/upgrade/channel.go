@@ -37,6 +37,8 @@ type message struct {
 	Settings map[string]string `json:"settings,omitempty"`
 	Warnings []string          `json:"warnings,omitempty"`
 
+	ReadsTrailer bool `json:"reads_trailer,omitempty"` // in a successor's first message
+
 	payload []byte
 }
 

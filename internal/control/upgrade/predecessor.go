@@ -35,7 +35,7 @@ type Handler interface {
 func (p *Predecessor) Follow(ctx context.Context, version string, h Handler) error {
 	defer context.AfterFunc(ctx, func() { _ = p.channel.conn.SetReadDeadline(time.Unix(1, 0)) })()
 	var step Step
-	for done := (message{Kind: kindDone, Text: version}); ; {
+	for done := (message{Kind: kindDone, Text: version, ReadsTrailer: true}); ; {
 		_ = p.channel.send(done, nil) // the next read fails too
 		next, err := p.loadCheckpoints(ctx, h)
 		if alone, ok := stepsWithoutPredecessor[step]; err != nil && ok && ctx.Err() == nil {

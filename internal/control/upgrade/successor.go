@@ -57,6 +57,8 @@ type Inheritance struct {
 type Successor struct {
 	// Version is the version that the successor reports.
 	Version string
+	// ReadsTrailer says that it reads the tagged fields at the end of a media checkpoint.
+	ReadsTrailer bool
 
 	cmd     *exec.Cmd
 	channel *channel
@@ -92,7 +94,7 @@ func (p *Process) StartSuccessor(ctx context.Context, in Inheritance) (*Successo
 	if err != nil {
 		return nil, err
 	}
-	s.Version = ready.Text
+	s.Version, s.ReadsTrailer = ready.Text, ready.ReadsTrailer
 	return s, nil
 }
 

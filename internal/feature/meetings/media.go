@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/tcpmux"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -32,6 +33,7 @@ const inheritedPrefix = "media "
 type Media struct {
 	Node *sfu.Node
 
+	readers  member.CheckpointReaders
 	sockets  []*udp.Socket
 	steering steering
 	fanOut   fanOut
@@ -48,6 +50,7 @@ func openMedia(cfg Config, service *signaling.Service, observer sfu.Observer, re
 		return nil, err
 	}
 	node.Observer, node.Recorder, node.Steering = observer, recorder, m.steering.open
+	node.Internal.ReadsTrailer = m.readers.ReadsTrailer
 	node.Internal.FindFirstJoin = func(room string) (time.Time, bool) {
 		if info, _ := service.Room(room); len(info.Participants) > 0 {
 			return info.Participants[0].Joined, true

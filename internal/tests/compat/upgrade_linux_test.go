@@ -41,6 +41,22 @@ func TestRollingUpgrade(t *testing.T) {
 				return err
 			})
 		})
+		// The first of these takeovers is by a node of the release.
+		t.Run("upgraded owners die", func(t *testing.T) {
+			killed := 0
+			upgradeCluster(t, r, func(ctx context.Context, n *lab.Node) error {
+				must.Get(n.Ctl(ctx, "node", "upgrade", n.Name))(t)
+				if killed > 0 && must.Get(n.Metrics(ctx))(t)["sotto_cluster_owned_meetings"] == 0 {
+					return nil
+				}
+				killed++
+				must.Succeed(t, n.WaitUntilProtected(ctx, 1), n.Kill())
+				return n.Start(ctx)
+			})
+			if killed < 2 {
+				t.Errorf("%d owners died, want two or three", killed)
+			}
+		})
 	})
 }
 
@@ -66,12 +82,7 @@ func upgradeCluster(t *testing.T, r release, upgrade func(context.Context, *lab.
 	current, currentClient := currentBinary(t), buildCurrentClient(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	cfg := lab.Config{Binary: released, Cluster: true, Nodes: 3, Services: true, Node: map[int]lab.NodeConfig{}}
-	for i := range cfg.Nodes {
-		cfg.Node[i] = lab.NodeConfig{Binary: filepath.Join(lab.TempDir(t), "sotto")}
-		must.Succeed(t, os.Symlink(released, cfg.Node[i].Binary))
-	}
-	cluster := lab.Start(t, cfg)
+	cluster := startLinkedCluster(t, lab.Config{Binary: released, Services: true})
 	for _, n := range cluster.Nodes {
 		must.Succeed(t, lab.WaitForServices(ctx, n))
 	}
