@@ -11,21 +11,13 @@ import (
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
-// checkpointVersion is the newest format. This release also reads the one before, so that a meeting
-// survives an upgrade, and writes it where it suffices, so that a node that has not been upgraded
-// yet can be a standby.
-//
-// New state needs no new version: see roomFields. To change the positional part (this file,
-// roomstate.go, or a Code method in signaling/internal):
-//  1. Raise checkpointVersion, at most once per release.
-//  2. Code the new field under `if !c.Before(N)`, where N is the new version. Delete the conditions
-//     that only an unreadable version needs. Make roomState.chooseVersion return N if the field
-//     is in use.
-//  3. Run `go test ./signaling -run TestCheckpointGolden -update-checkpoint`, which writes the golden
-//     file of the new version, and keep the previous file unchanged.
+// The versions of a Checkpoint. A node writes the oldest that suffices, so that one that has not been
+// upgraded yet can be its standby. Their layouts do not change: new state goes into roomFields.
 const (
-	checkpointVersion       = 2
-	oldestCheckpointVersion = max(1, checkpointVersion-1)
+	oldestCheckpointVersion = 1
+	checkpointVersion       = 2 // adds telephones
+	// requiredFieldsVersion has the layout of version 2. The releases that would skip a required field refuse it.
+	requiredFieldsVersion = 3
 )
 
 // MaxCheckpointBytes limits a Checkpoint. To stay below it, Export leaves out the oldest events of
@@ -138,9 +130,9 @@ func readEnvelope(b []byte) (envelope, error) {
 	r := plain.NewReader(b)
 	e.code(r)
 	switch err := r.End(); {
-	case e.version < oldestCheckpointVersion || e.version > checkpointVersion:
+	case e.version < oldestCheckpointVersion || e.version > requiredFieldsVersion:
 		return envelope{}, fmt.Errorf("%w: it has version %d, and this release reads %d to %d",
-			ErrCheckpoint, e.version, oldestCheckpointVersion, checkpointVersion)
+			ErrCheckpoint, e.version, oldestCheckpointVersion, requiredFieldsVersion)
 	case err != nil:
 		return envelope{}, fmt.Errorf("%w: %w", ErrCheckpoint, err)
 	case e.room == "":

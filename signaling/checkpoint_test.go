@@ -133,7 +133,7 @@ func TestMalformedCheckpointChangesNothing(t *testing.T) {
 		}
 		e, _ := readEnvelope(good.Expose())
 		newer, cut, foreign := e, e, e
-		newer.version, cut.state, foreign.room = checkpointVersion+1, e.state[:len(e.state)-1], "another"
+		newer.version, cut.state, foreign.room = requiredFieldsVersion+1, e.state[:len(e.state)-1], "another"
 		for want, b := range map[string][]byte{
 			"malformed":         nil,
 			"this release read": encodeEnvelope(newer),

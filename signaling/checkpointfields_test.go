@@ -96,6 +96,23 @@ func TestUnknownRequiredFieldIsRefused(t *testing.T) {
 	})
 }
 
+// Releases up to 1.1.0 do not know the mark of a required field, and refuse the version instead.
+func TestRequiredFieldRaisesTheVersion(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, p *nodePair) {
+		ann := p.member("Ann", true)
+		e := labmust.Get(readEnvelope(p.replicate().Expose()))(t)
+		st := labmust.Get(readRoomState(e.state, e.version, time.Now()))(t)
+		w := plain.NewWriter(nil)
+		st.code(w, requiredFieldsVersion, time.Now())
+		st.fields = fieldMap{"#!future": "value"}
+		if e.state, e.version = w.Bytes(), st.chooseVersion(); e.version != 3 {
+			t.Fatalf("version %d", e.version)
+		}
+		p.failOver(NewCheckpoint(encodeEnvelope(e)))
+		ann.follow()
+	})
+}
+
 func TestRequiredFieldNeedsItsOwnDeclaration(t *testing.T) {
 	r := newRoom(&Service{}, "room")
 	r.metadata, r.seated = "value", []*Session{{participant: "p_1", resumeID: 1}}

@@ -104,8 +104,11 @@ type replyState struct {
 	frame []byte
 }
 
-// chooseVersion returns the oldest format that holds the state. Version 2 adds telephones.
+// chooseVersion returns the oldest format that holds the state.
 func (st *roomState) chooseVersion() int {
+	if st.fields.checkRequired(nil) != nil {
+		return requiredFieldsVersion
+	}
 	if st.decisions.HasSponsor() ||
 		slices.ContainsFunc(st.sessions, func(s sessionState) bool { return s.principal.telephone.is }) ||
 		slices.ContainsFunc(st.lobby.Knockers(), func(k wire.Knocker) bool { return k.Telephone }) {
