@@ -8,7 +8,7 @@ import (
 // Endpoint is one participant's media: what it publishes and the slots that it receives in.
 type Endpoint struct{ e *endpoint }
 
-// Participant returns who it is.
+// Participant returns the participant's ID.
 func (e *Endpoint) Participant() ParticipantID { return e.e.id }
 
 // do runs f under the conference's lock. A caller whose ctx has ended by then gets nothing done.
@@ -27,7 +27,7 @@ func (e *Endpoint) do(ctx context.Context, f func(e *endpoint) error) error {
 	return f(e.e)
 }
 
-// Publish announces a publication. An offer with a section for it follows.
+// Publish announces a publication. An offer with an m-section for it follows.
 func (e *Endpoint) Publish(ctx context.Context, p Publish) (TrackID, error) {
 	var id TrackID
 	err := e.do(ctx, func(e *endpoint) error {
@@ -53,7 +53,7 @@ func (e *Endpoint) Tracks(ctx context.Context) (map[Source]TrackID, error) {
 	return out, err
 }
 
-// Unpublish ends a publication. Its section stays in the offers, inactive, for the next one of its kind.
+// Unpublish ends a publication. Its m-section stays in the offers, inactive, for the next one of its source.
 func (e *Endpoint) Unpublish(ctx context.Context, id TrackID) error {
 	return e.do(ctx, func(e *endpoint) error {
 		p := e.findTrack(id)
@@ -67,8 +67,8 @@ func (e *Endpoint) Unpublish(ctx context.Context, id TrackID) error {
 	})
 }
 
-// Subscribe asks for tracks of others. They are bound to free slots as soon as there are any; EventSlots says which. Of more tracks than
-// are worth sending at a time, those are bound that matter most, and others in their place when that changes.
+// Subscribe asks for tracks of others, and EventSlots reports their slots. Beyond Config.Loudest and
+// Config.Videos, the speakers and the views decide which of them are sent.
 func (e *Endpoint) Subscribe(ctx context.Context, ids []TrackID) error {
 	return e.do(ctx, func(e *endpoint) error {
 		for _, id := range ids {
@@ -86,8 +86,7 @@ func (e *Endpoint) Subscribe(ctx context.Context, ids []TrackID) error {
 	})
 }
 
-// Unsubscribe frees the slots of tracks that are not wanted any more. Unknown ones are passed over: the publisher may have been
-// quicker.
+// Unsubscribe ends subscriptions and frees their slots. It ignores unknown tracks, which may just have ended.
 func (e *Endpoint) Unsubscribe(ctx context.Context, ids []TrackID) error {
 	return e.do(ctx, func(e *endpoint) error {
 		for _, id := range ids {
@@ -100,8 +99,7 @@ func (e *Endpoint) Unsubscribe(ctx context.Context, ids []TrackID) error {
 	})
 }
 
-// SetViews says how tracks of others are shown; those that are not named stay as they were. A track that was never named is taken to
-// be shown large.
+// SetViews says how tracks of others are displayed, and leaves the other views unchanged. The default is 1280x720.
 func (e *Endpoint) SetViews(ctx context.Context, views []View) error {
 	return e.do(ctx, func(e *endpoint) error {
 		for _, v := range views {
@@ -122,7 +120,7 @@ func (e *Endpoint) SetViews(ctx context.Context, views []View) error {
 	})
 }
 
-// SetVideos says how many pictures the participant wants to be sent at a time, at most. The node has a bound of its own.
+// SetVideos limits the videos that the participant receives at a time. Config.Videos applies too.
 func (e *Endpoint) SetVideos(ctx context.Context, n int) error {
 	return e.do(ctx, func(e *endpoint) error {
 		e.subscription.maxVideos = max(0, n)

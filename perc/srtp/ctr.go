@@ -99,6 +99,7 @@ func (k *keystream) wipe() {
 // knows, xor the salt, which need not be secret (RFC 3711 §9.1). GHASH is
 // wasted, but it costs about what the allocation of NewCTR would: a packet of
 // 1050 bytes takes a quarter of the time that it takes block by block.
+// A session pays 33 µs and 13 kB for that; browsers choose AES-GCM, so few do.
 type bulk struct {
 	aead  cipher.AEAD
 	fixed element // what the constant bits of J0 and L contribute

@@ -16,6 +16,8 @@
 //     reason.
 //   - Hub.Close returns after all goroutines have exited.
 //
+// A shard only copies each DTLS datagram into a bounded queue; SCTP retransmits what overflows.
+//
 // The package has no notion of roles, stores nothing, and does not decrypt end-to-end encrypted
 // payloads.
 package data
