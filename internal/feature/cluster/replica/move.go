@@ -75,8 +75,40 @@ func (o *owner) tryMove(ctx context.Context) error {
 	if target.conn.closed() || !o.isLeaving() {
 		return nil
 	}
+	if o.term == nil {
+		return o.moveWithoutTerm(ctx, target)
+	}
 	return o.move(ctx, target)
 }
+
+// moveWithoutTerm first has the target, which has seen only ICE state, read a whole checkpoint: a refusal
+// after the freeze would end the meeting. Outside a term, the target cannot activate that copy.
+func (o *owner) moveWithoutTerm(ctx context.Context, target *follower) (err error) {
+	defer func() {
+		if err == nil { // the meeting stays, and nothing would renew the copy's lease
+			o.release(ctx)
+			notify(o.wake)
+		}
+	}()
+	checkpoint, err := o.meeting.Export(ctx, Copy)
+	if err != nil {
+		return o.exportFailed(ctx, err)
+	}
+	switch o.send(ctx, 0, wholeCheckpoint{checkpoint}) {
+	case statusOK:
+		_ = checkpoint.Commit(ctx) // the final checkpoint covers the same output
+		return o.move(ctx, target)
+	case statusSuperseded:
+		return errSuperseded
+	}
+	target.failed = true
+	return nil
+}
+
+// wholeCheckpoint is sent in full where ICE state would do.
+type wholeCheckpoint struct{ Checkpoint }
+
+func (c wholeCheckpoint) ICE() []byte { return c.Full() }
 
 // move freezes the meeting and sends its final checkpoint. No witness is needed: the owner never
 // resumes, and the target is the only other node that can hold keys.

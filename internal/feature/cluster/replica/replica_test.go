@@ -168,6 +168,18 @@ func TestTwoNodesDrainButDoNotTakeOver(t *testing.T) {
 	})
 }
 
+func TestAMeetingStaysIfTheTargetReadsOnlyItsICEState(t *testing.T) {
+	simulate(t, 2, func(s *simulation) {
+		s.live()[0].locked(func() { s.failing = map[string]bool{"decode": true} })
+		s.drain("a")
+		s.run(refusalBackoff * 3 / 2)
+		s.want("a", "")
+		s.live()[0].locked(func() { s.failing = nil })
+		s.run(refusalBackoff)
+		s.want("b", "")
+	})
+}
+
 func TestADrainingStandbyIsReplaced(t *testing.T) {
 	simulate(t, 3, func(s *simulation) {
 		s.drain("b")

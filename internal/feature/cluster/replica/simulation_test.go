@@ -42,7 +42,7 @@ type simulation struct {
 	detoured  []node.ID
 	unreached []string
 	refreshed []string
-	failing   map[string]bool // "freeze" or "activate"
+	failing   map[string]bool // "freeze", "decode" or "activate"
 	gateDelay time.Duration   // how long SetStandbys waits for requests in progress
 }
 
@@ -375,7 +375,7 @@ func (p *process) importCopy(ctx context.Context, checkpoint []byte) (Standby, e
 func (s *fakeStandby) Update(_ context.Context, checkpoint []byte) error {
 	s.p.sim.mu.Lock()
 	defer s.p.sim.mu.Unlock()
-	if s.p.sim.refusing[s.p.id] {
+	if s.p.sim.refusing[s.p.id] || s.p.sim.failing["decode"] && !slices.Equal(checkpoint, fakeCheckpoint{}.ICE()) {
 		return errors.New("unknown version")
 	}
 	s.state = state{}
