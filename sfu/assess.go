@@ -82,44 +82,44 @@ func (c *conference) assess() {
 func (e *endpoint) measure(now int64, scores *scores) {
 	for _, p := range e.publications {
 		if p.media == nil || p.muted || !p.media.Live() {
-			p.fares = nil
+			p.quality = nil
 			continue
 		}
 		h := p.media.Health(now)
 		_, bytes, _ := p.media.Stats()
-		if p.fares == nil {
-			p.fares = &sent{last: h, latest: measurement{at: now, bytes: uint32(bytes)}}
+		if p.quality == nil {
+			p.quality = &sent{last: h, latest: measurement{at: now, bytes: uint32(bytes)}}
 			continue
 		}
-		p.fares.latest.startInterval(now, uint32(bytes))
-		if s, ok := sampleSent(p.source, &p.fares.last, &h); ok {
+		p.quality.latest.startInterval(now, uint32(bytes))
+		if s, ok := sampleSent(p.source, &p.quality.last, &h); ok {
 			score := s.Score()
-			p.fares.meter.Add(score)
-			p.fares.latest.setSample(s, score)
-			p.fares.latest.expected, p.fares.latest.received = h.Expected-p.fares.last.Expected, h.Received-p.fares.last.Received
+			p.quality.meter.Add(score)
+			p.quality.latest.setSample(s, score)
+			p.quality.latest.expected, p.quality.latest.received = h.Expected-p.quality.last.Expected, h.Received-p.quality.last.Received
 			scores.add(p.source.Kind(), ofPublication, score)
 		}
-		p.fares.last = h
+		p.quality.last = h
 	}
 	for _, s := range e.slots {
 		p := s.track
 		if p == nil || s.paused || p.muted {
-			s.fares = nil
+			s.quality = nil
 			continue
 		}
 		h := s.leg.Health(now)
-		if s.fares == nil || s.fares.of != p {
-			s.fares = &received{of: p, last: h, latest: measurement{at: now, bytes: s.leg.Stats().Octets}}
+		if s.quality == nil || s.quality.of != p {
+			s.quality = &received{of: p, last: h, latest: measurement{at: now, bytes: s.leg.Stats().Octets}}
 			continue
 		}
-		s.fares.latest.startInterval(now, s.leg.Stats().Octets)
-		if x, ok := sampleReceived(s.kind, &s.fares.last, &h); ok {
+		s.quality.latest.startInterval(now, s.leg.Stats().Octets)
+		if x, ok := sampleReceived(s.kind, &s.quality.last, &h); ok {
 			score := x.Score()
-			s.fares.meter.Add(score)
-			s.fares.latest.setSample(x, score)
+			s.quality.meter.Add(score)
+			s.quality.latest.setSample(x, score)
 			scores.add(s.kind, inSlot, score)
 		}
-		s.fares.last = h
+		s.quality.last = h
 	}
 }
 
@@ -178,19 +178,19 @@ type reportedGrades struct {
 func (e *endpoint) report() {
 	grades := make(map[TrackID]Grade)
 	for _, p := range e.publications {
-		if p.fares != nil {
-			grades[p.id] = p.fares.meter.Grade()
+		if p.quality != nil {
+			grades[p.id] = p.quality.meter.Grade()
 		}
 	}
 	for _, s := range e.slots {
-		if s.fares == nil {
+		if s.quality == nil {
 			continue
 		}
-		g := s.fares.meter.Grade()
-		if up := s.fares.of.fares; up != nil {
+		g := s.quality.meter.Grade()
+		if up := s.quality.of.quality; up != nil {
 			g = max(g, up.meter.Grade())
 		}
-		grades[s.fares.of.id] = g
+		grades[s.quality.of.id] = g
 	}
 	var changed []Quality
 	for id, g := range grades {

@@ -18,8 +18,8 @@ type slot struct {
 	binding
 	pauseOrder uint64 // higher for the slots that were paused later
 
-	leg   *forward.Leg // belongs to the shard
-	fares *received    // nil: the quality is unknown
+	leg     *forward.Leg // belongs to the shard
+	quality *received    // nil: unknown
 }
 
 // binding is the content of a slot.

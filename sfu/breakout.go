@@ -53,7 +53,7 @@ func (e *Endpoint) SetCircle(ctx context.Context, name string) error {
 func (o *publisher) changeGroup(name string) []*endpoint {
 	affected := map[*endpoint]bool{}
 	for _, p := range o.publications {
-		for _, e := range slices.Clone(p.subscribers) {
+		for e := range p.subscribers {
 			if e.subscription.getPreference(p).subscribed {
 				e.setSubscribed(p, false)
 				affected[e] = true

@@ -62,6 +62,7 @@ type conference struct {
 	mu           sync.Mutex
 	endpoints    map[ParticipantID]*endpoint
 	publications map[TrackID]*publication
+	tracks       []*publication // the same as a table, to which a Handover refers by index
 
 	speakers map[uint64]*publisher // by speakerID, those on other nodes included
 	speakerN uint64
@@ -185,9 +186,7 @@ func (c *conference) admit(id ParticipantID, label string, passThrough bool, beg
 		subscription: subscription{maxVideos: c.node.cfg.Videos},
 	}
 	if err := begin(e); err != nil {
-		for _, p := range e.publications {
-			delete(c.publications, p.id)
-		}
+		e.endPublications()
 		return nil, err
 	}
 	c.endpoints[e.id] = e

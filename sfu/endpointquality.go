@@ -54,13 +54,13 @@ func summarizeQuality(e *endpoint) (q EndpointQuality) {
 	}
 	q.Path.measure(e)
 	for _, p := range e.publications {
-		if p.fares != nil {
-			add(p.fares.latest, &q.UplinkLoss, &q.UplinkBitrate)
+		if p.quality != nil {
+			add(p.quality.latest, &q.UplinkLoss, &q.UplinkBitrate)
 		}
 	}
 	for _, s := range e.slots {
-		if s.fares != nil {
-			add(s.fares.latest, &q.DownlinkLoss, &q.DownlinkBitrate)
+		if s.quality != nil {
+			add(s.quality.latest, &q.DownlinkLoss, &q.DownlinkBitrate)
 		}
 	}
 	return q

@@ -140,7 +140,7 @@ func CheckInvariants(t testing.TB, n *Node) {
 func checkSubscriber(t testing.TB, e *endpoint) (references int) {
 	var available [Video + 1]int
 	for p, pref := range e.subscription.listPreferences {
-		if references++; !slices.Contains(p.subscribers, e) {
+		if references++; !p.subscribers[e] {
 			t.Errorf("%s is not among the subscribers of %s", e.id, p.id)
 		}
 		if pref.subscribed && p.media != nil {

@@ -37,8 +37,8 @@ func NewHandover(b []byte) Handover { return Handover{b: b} }
 // Expose returns the bytes, not a copy. They decrypt and forge the media of every session.
 func (h Handover) Expose() []byte { return h.b }
 
-// ICE returns the ICE-only copy of the same export. It is empty, and refused by Import, unless h has
-// the current format.
+// ICE returns the ICE-only copy of the same export. It is empty, and refused by Import, if h is
+// malformed or has the oldest layout.
 func (h Handover) ICE() Handover {
 	if state := findICEState(h.b); state != nil {
 		return Handover{b: encodeICEOnly(state)}
@@ -239,13 +239,11 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 		return nil
 	})
 	slices.SortFunc(all, func(a, b captured) int { return cmp.Compare(a.e.speakerID, b.e.speakerID) })
-	var indices map[*publication]int // in st.Tracks
 	if st.Media {
 		// Speaker IDs are unique, so both lists get the same order.
 		slices.SortFunc(st.Endpoints, func(a, b endpointState) int { return cmp.Compare(a.SpeakerID, b.SpeakerID) })
-		indices = make(map[*publication]int, len(c.publications))
-		for id, p := range c.publications {
-			indices[p], st.Tracks = len(st.Tracks), append(st.Tracks, id)
+		for _, p := range c.tracks {
+			st.Tracks = append(st.Tracks, p.id)
 		}
 		st.Standbys, st.Bridge = st.indexRanking(c.succession.ranking), c.bridge.encode()
 	}
@@ -253,7 +251,7 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 		st.Sessions = append(st.Sessions, x.ice)
 		if st.Media {
 			st.Endpoints[i].Ranking = st.indexRanking(x.e.transport.ranking)
-			captureControl(x.e, &st.Endpoints[i], indices)
+			captureControl(x.e, &st.Endpoints[i])
 		}
 	}
 	return st, err
@@ -282,9 +280,9 @@ func captureMedia(st *conferenceState, e *endpoint, ice sessionState, now int64)
 }
 
 // captureControl adds what the conference's lock guards.
-func captureControl(e *endpoint, es *endpointState, indices map[*publication]int) {
+func captureControl(e *endpoint, es *endpointState) {
 	es.ID, es.Label, es.State, es.Videos = e.id, e.label, e.transport.state, e.subscription.maxVideos
-	es.Circle, es.Stage = e.group.name, slices.Index(e.group.recent, &e.publisher)+1
+	es.Circle, es.SpeakerRank = e.group.name, slices.Index(e.group.recent, &e.publisher)+1
 	es.Negotiation = e.negotiation.negotiationState
 	es.Certificate, es.Ufrag, es.Pwd = e.transport.fingerprint, e.transport.remote.Ufrag, e.transport.remote.Pwd
 	es.Client = Fingerprint{Algorithm: e.transport.remote.Fingerprint.Algorithm(), Value: e.transport.remote.Fingerprint.Value()}
@@ -297,17 +295,17 @@ func captureControl(e *endpoint, es *endpointState, indices map[*publication]int
 		es.Data = e.data.Export()
 	}
 
+	es.Subscribed = slices.Grow(es.Subscribed, e.subscription.available[Audio]+e.subscription.available[Video])
 	for _, p := range e.subscription.pinned {
 		t := e.subscription.getPreference(p)
-		es.Views = append(es.Views, viewState{indices[p], int(t.width), int(t.height), true})
+		es.Views = append(es.Views, viewState{p.index, int(t.width), int(t.height), true})
 	}
 	for p, pref := range e.subscription.listPreferences {
-		index := indices[p]
 		if pref.subscribed {
-			es.Wants = append(es.Wants, index)
+			es.Subscribed = append(es.Subscribed, p.index)
 		}
 		if !pref.pinned && pref.tile != defaultPreference.tile {
-			es.Views = append(es.Views, viewState{index, int(pref.width), int(pref.height), false})
+			es.Views = append(es.Views, viewState{p.index, int(pref.width), int(pref.height), false})
 		}
 	}
 	for i, p := range e.publications {
@@ -321,10 +319,10 @@ func captureControl(e *endpoint, es *endpointState, indices map[*publication]int
 	}
 	for i, s := range e.negotiation.sections {
 		x := &es.Sections[i]
-		x.MID, x.Kind, x.Source, x.Own, x.Shows = s.mid, s.kind, s.source, slices.Index(e.publications, s.pub), -1
-		x.Slot, x.Agreed, x.Later, x.Lost = s.slot != nil, s.negotiated, s.deferred, s.lost
+		x.MID, x.Kind, x.Source, x.Own, x.Track = s.mid, s.kind, s.source, slices.Index(e.publications, s.pub), -1
+		x.Slot, x.Negotiated, x.Deferred, x.Lost = s.slot != nil, s.negotiated, s.deferred, s.lost
 		if x.Slot && s.slot.track != nil {
-			x.Shows, x.Rests = indices[s.slot.track], s.slot.paused
+			x.Track, x.Paused = s.slot.track.index, s.slot.paused
 		}
 	}
 }

@@ -260,18 +260,18 @@ func (s *conferenceState) codeEndpoint(c *plain.Coder, e *endpointState) {
 		plain.Int(c, &x.Kind)
 		plain.Text(c, &x.Source)
 		plain.Int(c, &x.Own)
-		c.Bool(&x.Agreed)
-		c.Bool(&x.Later)
-		s.codeTrack(c, &x.Shows)
+		c.Bool(&x.Negotiated)
+		c.Bool(&x.Deferred)
+		s.codeTrack(c, &x.Track)
 		if c.Bool(&x.Slot); x.Slot {
 			x.Leg.Code(c)
 		}
 		if s.Version >= versionVarints {
-			c.Bool(&x.Rests)
+			c.Bool(&x.Paused)
 			c.Bool(&x.Lost)
 		}
 	})
-	plain.List(c, &e.Wants, s.codeTrack)
+	plain.List(c, &e.Subscribed, s.codeTrack)
 	plain.List(c, &e.Views, func(c *plain.Coder, v *viewState) {
 		s.codeTrack(c, &v.Track)
 		plain.Int(c, &v.Width)
@@ -280,7 +280,7 @@ func (s *conferenceState) codeEndpoint(c *plain.Coder, e *endpointState) {
 	})
 	plain.Int(c, &e.Videos)
 	if s.Version >= versionVarints {
-		plain.Int(c, &e.Stage)
+		plain.Int(c, &e.SpeakerRank)
 		plain.Int(c, &e.Ranking)
 	}
 	if s.Version >= versionData {

@@ -53,7 +53,7 @@ type endpointState struct {
 	State       State
 	SpeakerID   uint64
 	Circle      string
-	Stage       int // position among the last speakers, from 1; 0: has not spoken
+	SpeakerRank int // position among the last speakers, from 1; 0: has not spoken
 	Negotiation negotiationState
 	Ranking     int         // index in Rankings
 	Certificate Fingerprint // the server's, as it was offered
@@ -61,7 +61,7 @@ type endpointState struct {
 	Peer        forward.PeerState
 	Own         []publicationState
 	Sections    []sectionState
-	Wants       []int
+	Subscribed  []int
 	Views       []viewState // pinned ones first, in their order
 	Videos      int
 	DTLS        []byte // the record layer, with its keys; empty if data channels are impossible
@@ -93,17 +93,17 @@ type publicationState struct {
 }
 
 type sectionState struct {
-	MID    string
-	Kind   Kind
-	Source Source
-	Own    int // index in Own; -1: none
-	Slot   bool
-	Agreed bool
-	Later  bool
-	Rests  bool
-	Lost   bool
-	Shows  int // -1: none
-	Leg    forward.LegState
+	MID        string
+	Kind       Kind
+	Source     Source
+	Own        int // index in Own; -1: none
+	Slot       bool
+	Negotiated bool
+	Deferred   bool
+	Paused     bool
+	Lost       bool
+	Track      int // -1: none
+	Leg        forward.LegState
 }
 
 // indexRanking returns the index of r in Rankings, to which it is added if necessary.
@@ -174,7 +174,10 @@ func (e *endpointState) valid(tracks int) bool {
 	for i := range e.Sections {
 		x := &e.Sections[i]
 		media := x.Kind == Audio || x.Kind == Video
-		if !media && (x.Kind != 0 || x.Slot || x.Own >= 0) || x.Shows >= tracks || x.Own >= len(e.Own) {
+		if !media && (x.Kind != 0 || x.Slot || x.Own >= 0) || x.Track >= tracks || x.Own >= len(e.Own) {
+			return false
+		}
+		if x.Source != "" && (x.Slot || x.Source.Kind() != x.Kind) {
 			return false
 		}
 		if !x.Slot && x.Own >= 0 {
@@ -187,7 +190,7 @@ func (e *endpointState) valid(tracks int) bool {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(e.Wants, func(i int) bool { return !inRange(i, tracks) }) &&
+	return !slices.ContainsFunc(e.Subscribed, func(i int) bool { return !inRange(i, tracks) }) &&
 		!slices.ContainsFunc(e.Views, func(v viewState) bool { return !inRange(v.Track, tracks) })
 }
 

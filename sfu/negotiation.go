@@ -64,7 +64,7 @@ func (n *negotiation) renegotiateSection(s *section) {
 
 // assignSection gives a publication the m-section of its source, which it adds if there is room.
 func (n *negotiation) assignSection(p *publication) error {
-	if i := slices.IndexFunc(n.sections, func(s *section) bool { return s.source == p.source }); i >= 0 {
+	if i := slices.IndexFunc(n.sections, func(s *section) bool { return s.source == p.source && s.pub == nil }); i >= 0 {
 		p.section = n.sections[i]
 		n.renegotiateSection(p.section)
 	} else if n.isFull() {

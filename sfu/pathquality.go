@@ -36,17 +36,17 @@ func (q *PathQuality) measure(e *endpoint) {
 	}
 	var expected, received uint64
 	for _, p := range e.publications {
-		if p.fares != nil {
-			m := &p.fares.latest
+		if p.quality != nil {
+			m := &p.quality.latest
 			expected, received, q.UplinkLimited = expected+m.expected, received+m.received, q.UplinkLimited || m.limited
 			lower(&q.UplinkJitter, m.jitter)
 		}
 	}
 	q.UplinkLoss = measureLoss(expected, received)
 	for _, s := range e.slots {
-		if s.fares != nil && s.fares.latest.score > 0 {
-			q.DownlinkLoss, q.DownlinkLimited = s.fares.last.PathLoss, q.DownlinkLimited || s.fares.latest.limited
-			lower(&q.DownlinkJitter, s.fares.latest.jitter)
+		if s.quality != nil && s.quality.latest.score > 0 {
+			q.DownlinkLoss, q.DownlinkLimited = s.quality.last.PathLoss, q.DownlinkLimited || s.quality.latest.limited
+			lower(&q.DownlinkJitter, s.quality.latest.jitter)
 		}
 	}
 }

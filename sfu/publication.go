@@ -21,6 +21,7 @@ type publisher struct {
 // publication is a published track. It is announced, then offered, and available once it is answered.
 type publication struct {
 	id        TrackID
+	index     int // in conference.tracks
 	owner     *publisher
 	source    Source
 	codecs    []Codec
@@ -32,9 +33,19 @@ type publication struct {
 	section   *section       // nil if the owner is on another node
 	media     *forward.Track // nil unless it is available; it belongs to the owner's shard
 	mirrors   map[*shard]*mirrored
-	fares     *sent // nil: the quality is unknown
+	quality   *sent // nil: unknown
 
-	subscribers []*endpoint // that have a preference for it; see endpoint.setPreference
+	subscribers map[*endpoint]bool // that have a preference for it; see endpoint.setPreference
+}
+
+// filterSubscribers calls keep once for each subscriber, and returns those for which it is true.
+func (p *publication) filterSubscribers(keep func(*endpoint) bool) (kept []*endpoint) {
+	for e := range p.subscribers {
+		if keep(e) {
+			kept = append(kept, e)
+		}
+	}
+	return kept
 }
 
 func (o *publisher) findTrack(id TrackID) *publication {
@@ -56,31 +67,35 @@ func (o *publisher) findSource(s Source) *publication {
 }
 
 func (o *publisher) addPublication(p *publication) {
-	p.owner, o.publications, o.conf.publications[p.id] = o, append(o.publications, p), p
+	c := o.conf
+	p.owner, p.index, p.subscribers = o, len(c.tracks), map[*endpoint]bool{}
+	o.publications, c.tracks, c.publications[p.id] = append(o.publications, p), append(c.tracks, p), p
 }
 
 // startPublication gives a publication that has got its track to the recording and to its subscribers.
 func (o *publisher) startPublication(p *publication) {
 	o.conf.tap(p)
 	o.conf.catalog.add(p)
-	var affected []*endpoint
-	for _, e := range p.subscribers {
-		if e.subscription.countAvailable(p) {
-			affected = append(affected, e)
-		}
-	}
-	o.conf.updateSubscribers(nil, affected...)
+	o.conf.updateSubscribers(nil, p.filterSubscribers(func(e *endpoint) bool { return e.subscription.countAvailable(p) })...)
 }
 
 // endPublication removes a publication, and lets other tracks have its slots.
 func (o *publisher) endPublication(p *publication) {
-	o.publications = deleteValue(o.publications, p)
-	delete(o.conf.publications, p.id)
-	o.conf.catalog.remove(p)
-	affected := slices.DeleteFunc(p.subscribers, func(e *endpoint) bool { return !e.dropTrack(p) })
+	c, last := o.conf, len(o.conf.tracks)-1
+	c.tracks[p.index], c.tracks[last].index = c.tracks[last], p.index
+	o.publications, c.tracks = deleteValue(o.publications, p), slices.Delete(c.tracks, last, last+1)
+	delete(c.publications, p.id)
+	c.catalog.remove(p)
+	affected := p.filterSubscribers(func(e *endpoint) bool { return e.dropTrack(p) })
 	p.subscribers = nil
 	p.end() // before the events: what arrives in a slot after them is not of p
-	o.conf.updateSubscribers(nil, affected...)
+	c.updateSubscribers(nil, affected...)
+}
+
+func (o *publisher) endPublications() {
+	for len(o.publications) > 0 {
+		o.endPublication(o.publications[0])
+	}
 }
 
 // mutePublication stops or resumes forwarding. A muted camera yields its slots to other videos.
@@ -88,7 +103,7 @@ func (o *publisher) mutePublication(p *publication, muted bool) error {
 	if err := p.mute(muted); err != nil || p.source != Camera {
 		return err
 	}
-	affected := slices.DeleteFunc(slices.Clone(p.subscribers), func(e *endpoint) bool { return !o.group.limited[Video][e] })
+	affected := p.filterSubscribers(func(e *endpoint) bool { return o.group.limited[Video][e] })
 	o.conf.reselectTracks(slices.Values(affected), Video, 0)
 	return nil
 }
@@ -96,9 +111,7 @@ func (o *publisher) mutePublication(p *publication, muted bool) error {
 // leaveConference ends the publications, and removes the participant from speaker detection.
 func (o *publisher) leaveConference() {
 	o.leaveGroup()
-	for len(o.publications) > 0 {
-		o.endPublication(o.publications[0])
-	}
+	o.endPublications()
 	delete(o.conf.speakers, o.speakerID)
 }
 

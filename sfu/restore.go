@@ -103,7 +103,7 @@ func (t *takeover) addEndpoint(es *endpointState, sessions map[transport.Session
 	var pairs [Video + 1]int
 	for i := range es.Sections {
 		x := &es.Sections[i]
-		sec := section{mid: x.MID, kind: x.Kind, ssrc: x.Leg.SSRC, negotiated: x.Agreed, deferred: x.Later, source: x.Source, lost: x.Lost}
+		sec := section{mid: x.MID, kind: x.Kind, ssrc: x.Leg.SSRC, negotiated: x.Negotiated, deferred: x.Deferred, source: x.Source, lost: x.Lost}
 		if x.Slot {
 			s := e.addSlot(sec, pairs[x.Kind])
 			s.rtx, s.fec, s.codecs = x.Leg.RTX, x.Leg.FEC, x.Leg.Codecs
@@ -201,12 +201,12 @@ func (t *takeover) bindSlots() {
 		r.shown = make([]*mirrored, len(e.negotiation.sections))
 		for i, sec := range e.negotiation.sections {
 			s, x := sec.slot, &r.state.Sections[i]
-			if s == nil || x.Shows < 0 {
+			if s == nil || x.Track < 0 {
 				continue
 			}
-			if p := t.publications[x.Shows]; p != nil && p.media != nil {
+			if p := t.publications[x.Track]; p != nil && p.media != nil {
 				e.setSubscribed(p, true) // a track reaches its slots through its subscribers
-				if s.track, s.paused = p, x.Rests; !s.paused {
+				if s.track, s.paused = p, x.Paused; !s.paused {
 					r.shown[i] = p.reach(e.shard)
 				}
 			}
@@ -273,16 +273,16 @@ func (t *takeover) requestKeyFrames(_ *shard, es []*endpoint, now int64) error {
 
 // restoreSubscriptions restores the subscriptions and the order of the last speakers.
 func (t *takeover) restoreSubscriptions() {
-	for _, e := range slices.SortedFunc(slices.Values(t.order), func(a, b *endpoint) int { return t.of[a].state.Stage - t.of[b].state.Stage }) {
+	for _, e := range slices.SortedFunc(slices.Values(t.order), func(a, b *endpoint) int { return t.of[a].state.SpeakerRank - t.of[b].state.SpeakerRank }) {
 		es := t.of[e].state
-		for _, i := range es.Wants {
+		for _, i := range es.Subscribed {
 			if p := t.publications[i]; p != nil && p.owner != &e.publisher {
 				e.setSubscribed(p, true)
 			}
 		}
 		e.group.updateLimited(e, Audio)
 		e.group.updateLimited(e, Video)
-		if es.Stage > 0 {
+		if es.SpeakerRank > 0 {
 			e.group.recent = append(e.group.recent, &e.publisher)
 		}
 	}

@@ -14,19 +14,17 @@ const slotEventInterval = int64(300 * time.Millisecond)
 
 // slotEventState says when a client needs an EventSlots.
 type slotEventState struct {
-	changed bool  // the bindings differ from the last event
+	changed bool  // a binding has changed since an event was last sent or delayed
 	delayed bool  // an event waits for slotEventInterval, in conference.delayedEvents
 	sentAt  int64 // of the last event that reported a change of speakers
 }
 
-// setPreference changes the subscription, and keeps the track's list of subscribers in step with it.
+// setPreference changes the subscription, and keeps the track's set of subscribers in step with it.
 func (e *endpoint) setPreference(p *publication, pref preference) {
-	switch old := e.subscription.swapPreference(p, pref); {
-	case old == pref:
-	case old == defaultPreference:
-		p.subscribers = append(p.subscribers, e)
-	case pref == defaultPreference:
-		p.subscribers = deleteValue(p.subscribers, e)
+	if old := e.subscription.swapPreference(p, pref); pref == defaultPreference {
+		delete(p.subscribers, e)
+	} else if old == defaultPreference {
+		p.subscribers[e] = true
 	}
 }
 

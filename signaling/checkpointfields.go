@@ -10,7 +10,7 @@ import (
 // roomFields lists the components' named fields, in the order in which they are restored.
 //
 // To add state to the checkpoint, add one declaration to its component's list. A name and its layout
-// never change. A field with a value for each ID has a name that ends in "/". A node skips a field that
+// never change. A new field with a value for each ID has a name that ends in "/". A node skips a field that
 // it does not know, unless the name starts with requiredMark.
 var roomFields = slices.Concat(
 	guardFields, applicationFields, colleagueFields, chatFields, pollFields, historyFields,

@@ -39,7 +39,7 @@ func rewriteCheckpoint(t *testing.T, e envelope) (fields []string, state []byte)
 	return fields, state
 }
 
-// The golden files have every field of release d8ad9129, as it wrote and restored them. They never change.
+// The golden files have every field of commit d8ad9129, as it wrote and restored them. They never change.
 func TestReleasedFieldsKeepTheirBytes(t *testing.T) {
 	e := labmust.Get(readEnvelope(readTestdata(t, "checkpoint-fields.bin")))(t)
 	fields, state := rewriteCheckpoint(t, e)

@@ -35,6 +35,9 @@ func TestWriteGoldenHandovers(t *testing.T) {
 			t.Fatal(err)
 		}
 		path := fmt.Sprintf("../../sfu/testdata/handover-%d-%s.bin", binary.BigEndian.Uint64(h.Expose()), name)
+		if _, err := os.Stat(path); err == nil {
+			t.Fatalf("%s is released; add its release to its name first", path)
+		}
 		if err := os.WriteFile(path, h.Expose(), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -145,11 +145,9 @@ func TestParameterSetsSurviveHandover(t *testing.T) {
 	first := newRig(t)
 	track, before := startEncoder(first)
 	state, w := track.State(first.now), plain.NewWriter(nil)
-	w.SetVersion(12)
 	state.Code(w)
 	var decoded forward.TrackState
 	reader := plain.NewReader(w.Bytes())
-	reader.SetVersion(12)
 	if decoded.Code(reader); reader.End() != nil {
 		t.Fatal(reader.End())
 	}
