@@ -48,6 +48,7 @@ type postgresEngine struct {
 	// of one blocked row from occupying the pool.
 	lockWaiters chan struct{}
 	closed      atomic.Bool
+	opener      *opener
 }
 
 func openPostgres(ctx context.Context, s *Store) (*postgresEngine, error) {
@@ -71,7 +72,7 @@ func newPostgres(s *Store) (*postgresEngine, error) {
 		return nil, fmt.Errorf("connection string for PostgreSQL on %s has no sslmode: use sslmode=verify-full, or sslmode=disable on a trusted network", host)
 	}
 	cfg.OnNotice = notReplicated
-	e := &postgresEngine{counts: &s.counts, rewinds: &s.rewinds, sharing: newConnSharing(), lockWaiters: make(chan struct{}, max(1, s.cfg.Connections/4))}
+	e := &postgresEngine{counts: &s.counts, rewinds: &s.rewinds, sharing: newConnSharing(), opener: newOpener(), lockWaiters: make(chan struct{}, max(1, s.cfg.Connections/4))}
 	s.engine, e.deferral, e.connector = e, s.deferral, newConnector(cfg)
 	e.db, e.reserved, e.monitored = sql.OpenDB(e.connector), sql.OpenDB(e.connector), sql.OpenDB(e.connector)
 	e.monitored.SetMaxOpenConns(1)
@@ -237,7 +238,7 @@ func (e *postgresEngine) choosePool(kind txKind, hasTurn bool) *sql.DB {
 func (e *postgresEngine) acquireConn(ctx context.Context, pool *sql.DB) (*sql.Conn, error) {
 	bounded, cancel := context.WithDeadline(ctx, connectDeadline(e.connector.cfg))
 	defer cancel()
-	conn, err := pool.Conn(bounded)
+	conn, err := e.takeConn(ctx, bounded, pool)
 	switch {
 	case err == nil:
 		return conn, nil
@@ -367,5 +368,6 @@ func (e *postgresEngine) verdict(err error) verdict {
 
 func (e *postgresEngine) close() error {
 	e.closed.Store(true)
+	e.opener.stop()
 	return errors.Join(e.db.Close(), e.reserved.Close(), e.monitored.Close())
 }

@@ -208,3 +208,17 @@ func TestWritesAreNotConfirmedWithoutStandby(t *testing.T) {
 	must.Eventually(t, probe.Ready)
 	must.Eventually(t, counting.Ready)
 }
+
+// The server takes a second to accept a connection, and no caller waits that long.
+func TestConnectingOutlastsShortDeadlines(t *testing.T) {
+	storetest.Need(t)
+	server := must.Get(storetest.StartServer("post_auth_delay=1"))(t)
+	t.Cleanup(func() { _ = server.Close() })
+	s := storetest.Open(t, server.DSN("postgres"), ledger)
+	must.Succeed(t, server.Kill(), server.Start())
+	must.Eventually(t, func() error {
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+		defer cancel()
+		return s.View(ctx, func(tx *store.Tx) error { return tx.One(selectBackend, nil, new(int)) })
+	})
+}

@@ -21,6 +21,7 @@ import (
 // waitUntilJoinable waits for the time after a cut in which a site reads the revocations and merges its rooms.
 func (m *meeting) waitUntilJoinable(n *lab.Node) {
 	m.t.Helper()
+	defer func(began time.Time) { m.t.Logf("joinable after %v", time.Since(began)) }(time.Now())
 	must.Eventually(m.t, func() error {
 		p, err := probe.Join(must.Context(m.t), m.configure("probe", through(n), withoutVideo))
 		if err == nil {
