@@ -6,6 +6,7 @@ import "context"
 // implements it.
 type creationLog interface {
 	IsCreator(ctx context.Context, account, room string) bool
+	// ListCreated returns the newest rooms first, and those of all creators for the empty account.
 	ListCreated(ctx context.Context, account string) ([]string, error)
 }
 

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
@@ -18,7 +20,8 @@ import (
 )
 
 const (
-	roomsPerRead = 50
+	roomsPerRead   = 50
+	maxCopiedRooms = 50000
 	// reasonCanceled stands for the empty closed_room.reason, which ends no running meeting.
 	reasonCanceled = "canceled"
 
@@ -37,7 +40,7 @@ var (
 	// Beyond the limit, the rooms without an address go first, from the least recently used.
 	selectAllRecords = Domain.Query(`WITH r (room) AS (SELECT room FROM room_access UNION SELECT room FROM room_origin UNION SELECT room FROM door
 		UNION SELECT room FROM room_encryption UNION SELECT room FROM room_code UNION SELECT room FROM scheduled_meeting UNION SELECT room FROM closed_room)` + recordColumns + `
-		ORDER BY c.room IS NOT NULL, k.room IS NULL AND p.room IS NULL, COALESCE(a.ends_ms, 0) DESC LIMIT 50000`)
+		ORDER BY c.room IS NOT NULL, k.room IS NULL AND p.room IS NULL, COALESCE(a.ends_ms, 0) DESC LIMIT ` + strconv.Itoa(maxCopiedRooms))
 
 	mergeOwnership = Domain.Query(`INSERT INTO room_access (room, owner, space, unlisted) VALUES (?, ?, ?, ?)
 		ON CONFLICT (room) DO UPDATE SET owner = excluded.owner, space = excluded.space, unlisted = excluded.unlisted`)
@@ -51,12 +54,14 @@ type roomSync struct {
 	// checked has the scheduled rooms that were looked up among the announcements of spaces. Only the
 	// read of all rooms uses it.
 	checked map[string]bool
+	// logRead is set once the rooms of the activity log have rows. Nil: the log is not read.
+	logRead *atomic.Bool
 }
 
 // attachCopy lets the rooms outlast a cut of the site, if the cluster supports that.
 func attachCopy(s *Service, c Cluster) {
 	if keeper, ok := c.(roomcopy.Keeper); ok && s.access.findDatabase() != nil {
-		rooms, db := s.cfg.findRooms(), roomSync{s, s.access.findDatabase().Monitor, map[string]bool{}}
+		rooms, db := s.cfg.findRooms(), roomSync{s, s.access.findDatabase().Monitor, map[string]bool{}, new(atomic.Bool)}
 		rooms.copy.Store(keeper.OpenRoomCopy(db, db.listEntryNodes))
 		rooms.storesAll.Store(true)
 	}
@@ -88,15 +93,20 @@ func readRecords(tx *store.Tx, rooms []string) (map[string]roomcopy.Record, erro
 		return records, err
 	}
 	for batch := range slices.Chunk(rooms, roomsPerRead) {
-		args := slices.Repeat([]any{""}, roomsPerRead)
-		for i, room := range batch {
-			args[i] = room
-		}
-		if _, err := store.All(tx, selectRecords, args, scan); err != nil {
+		if _, err := store.All(tx, selectRecords, padBatch(batch), scan); err != nil {
 			return nil, err
 		}
 	}
 	return records, nil
+}
+
+// padBatch returns the arguments of a statement that takes roomsPerRead rooms.
+func padBatch(rooms []string) []any {
+	args := slices.Repeat([]any{""}, roomsPerRead)
+	for i, room := range rooms {
+		args[i] = room
+	}
+	return args
 }
 
 // ReadRooms implements roomcopy.Database.
@@ -106,6 +116,12 @@ func (s roomSync) ReadRooms(ctx context.Context, rooms []string) (result roomcop
 		return err
 	}); err != nil {
 		return result, err
+	}
+	if rooms == nil && s.logRead != nil && !s.logRead.Load() {
+		if s.storeLoggedRooms(ctx, result.Rooms) == nil { // otherwise the next read continues
+			s.logRead.Store(true)
+			return s.ReadRooms(ctx, nil)
+		}
 	}
 	result.Spaces = map[string]ownerlink.Members{}
 	for room, r := range result.Rooms {

@@ -112,3 +112,27 @@ func TestSiteChangesAreMerged(t *testing.T) {
 		})
 	})
 }
+
+// loggedRooms is an activity log.
+type loggedRooms struct {
+	*Tokens
+	creationLog
+	rooms []string
+}
+
+func (l loggedRooms) ListCreated(context.Context, string) ([]string, error) { return l.rooms, nil }
+
+func TestCopyHasRoomsThatOnlyTheActivityLogKnows(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		ids := id.NewRooms([32]byte{1})
+		rooms := NewRooms(ids, storetest.Open(t, e.Fresh(t), Domain))
+		unused, withLobby, lost := labmust.Get(rooms.Create(t.Context()))(t), ids.New(), ids.NewMarked()
+		labmust.Succeed(t, rooms.SetDoor(t.Context(), withLobby, Door{Door: wire.Door{Lobby: true}}))
+		cfg := Config{Directory: rooms, Passes: loggedRooms{rooms: []string{unused, withLobby, lost, unused}}}
+		link := roomSync{svc: &Service{cfg: cfg}, db: rooms.db.Monitor, logRead: new(atomic.Bool)}
+		got := labmust.Get(link.ReadRooms(t.Context(), nil))(t).Rooms
+		if len(got) != 2 || !got[unused].HasOrigin || got[withLobby].Lobby == got[unused].Lobby {
+			t.Errorf("the copy has %+v, want %s and %s", got, unused, withLobby)
+		}
+	})
+}
