@@ -210,7 +210,13 @@ func (s *Standby) lock() bool {
 // Unreached returns the connected participants who have no validated pair with this node, or only one
 // through the owner's TURN server, sorted. A pair takes a round trip to validate after the Update that
 // announces it.
-func (s *Standby) Unreached() []ParticipantID {
+func (s *Standby) Unreached() []ParticipantID { return s.listUnreached(true) }
+
+// ReachesAll reports whether every connected participant has a validated pair with this node, if only through
+// the owner's TURN server. Such a participant follows a takeover with an ICE restart.
+func (s *Standby) ReachesAll() bool { return len(s.listUnreached(false)) == 0 }
+
+func (s *Standby) listUnreached(withoutOwnerRelay bool) []ParticipantID {
 	if !s.lock() {
 		return nil
 	}
@@ -220,7 +226,7 @@ func (s *Standby) Unreached() []ParticipantID {
 		on[ss.shard] = append(on[ss.shard], ss)
 	}
 	var ownerRelay transport.LostRelay
-	if s.state != nil {
+	if s.state != nil && withoutOwnerRelay {
 		ownerRelay = s.node.lookup.relays.findRelay(s.state.Origin, ownAddresses(s.node))
 	}
 	var out []ParticipantID

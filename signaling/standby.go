@@ -154,6 +154,14 @@ func (s *Standby) Unreached() []string {
 	return participants
 }
 
+// ReachesAll reports whether the participants of Unreached only depend on the owner's TURN server.
+func (s *Standby) ReachesAll() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	conference, ok := s.conference.(interface{ ReachesAll() bool })
+	return ok && conference.ReachesAll()
+}
+
 // Activate makes this node the owner of the meeting. Media starts first, and the database is not
 // used. Sessions wait for their clients to resume; for the first seconds the roster still shows
 // them as connected. If nothing is left of the meeting, the result is done already.

@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -97,16 +96,14 @@ func (m *clusterMachine) hasVirtualAddress() bool {
 	return strings.Contains(m.run("ip address"), virtualAddress)
 }
 
-// awaitRedundancy waits until N+1 holds in the view of each machine, with no single point of failure. It
-// excuses a participant without a hot standby: TURN over TLS may end on the meeting's owner.
+// awaitRedundancy waits until N+1 holds in the view of each machine, with no single point of failure.
 func awaitRedundancy(machines ...*clusterMachine) {
 	for _, m := range machines {
 		m.t.Helper()
 		must.Eventually(m.t, func() error {
 			var status admin.ClusterStatus
 			out, err := m.try(m.program + " ctl --json cluster status")
-			if err == nil && (json.Unmarshal([]byte(out), &status) != nil || !status.Redundant && !strings.Contains(status.Redundancy, "does not reach their hot standby") ||
-				slices.ContainsFunc(status.SinglePoints, func(f admin.RedundancyFinding) bool { return f.Kind != "meetings" })) {
+			if err == nil && (json.Unmarshal([]byte(out), &status) != nil || !status.Redundant || len(status.SinglePoints) > 0) {
 				err = fmt.Errorf("the status on %s: %s", m.name, out)
 			}
 			if err != nil {

@@ -119,6 +119,12 @@ func (s *EdgeStandby) Update(ctx context.Context, checkpoint []byte) error {
 // Unreached lists the participants that have no validated candidate pair with this node.
 func (s *EdgeStandby) Unreached() []string { return convertIDs[string](s.standby.Unreached()) }
 
+// ReachesAll reports whether those participants only depend on the TURN server of the edge's node.
+func (s *EdgeStandby) ReachesAll() bool {
+	standby, ok := s.standby.(interface{ ReachesAll() bool })
+	return ok && standby.ReachesAll()
+}
+
 // Close drops the checkpoint and wipes its keys.
 func (s *EdgeStandby) Close() error { return s.standby.Close(context.Background()) }
 

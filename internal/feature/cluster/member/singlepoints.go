@@ -50,7 +50,11 @@ func (a *Admin) CheckMeetings(_ context.Context, r *redundancy.Report) {
 		r.Obstacle = status.Redundancy
 		r.AddSinglePoint(redundancy.Nodes, "meetings would not survive the loss of another node", "bring back the nodes that are down or draining, or add one")
 	}
-	if n := stats.Owned - stats.Protected - stats.Immovable + stats.Edges - stats.ProtectedEdges; n > 0 {
+	var n int
+	for _, count := range a.Member.replicas.manager.CountUnprotected(0) {
+		n += count
+	}
+	if n > 0 {
 		r.AddSinglePoint(redundancy.Meetings, fmt.Sprintf("meetings on node %s without a hot standby that reaches every participant: %d", status.Node, n),
 			"if this lasts, check that another node has capacity and that clients reach the media port of every node")
 	}

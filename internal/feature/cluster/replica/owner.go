@@ -57,7 +57,8 @@ type Status struct {
 	suspension uint64  // the last Suspend that the choice of standbys has taken into account
 	followed   bool    // a standby could take the meeting in a move
 
-	unprotectedAt time.Time // since when Protected is false
+	recoverable   bool      // like Protected, but participants may need an ICE restart
+	unprotectedAt time.Time // since when recoverable is false
 }
 
 // run replicates the meeting until it leaves this node, and then releases its standbys.
@@ -304,9 +305,9 @@ func (o *owner) publish() {
 	}
 	if t := o.term; t != nil && !t.failed && t.standby.acknowledged == kindCopy {
 		s.Standby, s.Protected = t.standby.info.ID, o.succession.followable()
-		s.witness = t.witness
+		s.witness, s.recoverable = t.witness, o.succession.isRecoverable()
 	}
-	if previous := o.status.Load(); previous != nil && !previous.Protected {
+	if previous := o.status.Load(); previous != nil && !previous.recoverable {
 		s.unprotectedAt = previous.unprotectedAt
 	} else {
 		s.unprotectedAt = time.Now()

@@ -105,6 +105,8 @@ type Standby interface {
 	Update(ctx context.Context, checkpoint []byte) error
 	// Unreached lists the participants that have no validated candidate pair with this node.
 	Unreached() []string
+	// ReachesAll reports whether each of those has a pair through the owner's TURN server.
+	ReachesAll() bool
 	// Activate makes the meeting live here, and reports it to Manager.Open before it returns.
 	Activate(context.Context) error
 	Close() error

@@ -220,6 +220,18 @@ func TestAMoveWaitsForParticipantsThatCannotFollow(t *testing.T) {
 	})
 }
 
+func TestAParticipantOnTheOwnersRelayKeepsTheVerdict(t *testing.T) {
+	for relayed, want := range map[bool]int{true: 0, false: 1} {
+		simulate(t, 3, func(s *simulation) {
+			s.live()[0].locked(func() { s.unreached, s.relayed = []string{"p"}, relayed })
+			s.run(10 * time.Second)
+			if got := s.nodes["a"].CountUnprotected(3 * time.Second); got["b"] != want || s.nodes["a"].Stats().Protected != 0 {
+				t.Errorf("relayed: %t, unprotected: %v, %+v", relayed, got, s.nodes["a"].Stats())
+			}
+		})
+	}
+}
+
 func TestAStandbyThatRefusesCheckpointsIsPassedOver(t *testing.T) {
 	simulate(t, 3, func(s *simulation) {
 		s.live()[0].locked(func() { s.refusing["b"] = true })

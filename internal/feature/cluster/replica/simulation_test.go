@@ -41,6 +41,7 @@ type simulation struct {
 	refusing  map[node.ID]bool
 	detoured  []node.ID
 	unreached []string
+	relayed   bool // the unreached have a pair through the owner's TURN server
 	refreshed []string
 	failing   map[string]bool // "freeze", "decode" or "activate"
 	gateDelay time.Duration   // how long SetStandbys waits for requests in progress
@@ -386,6 +387,12 @@ func (s *fakeStandby) Unreached() []string {
 	s.p.sim.mu.Lock()
 	defer s.p.sim.mu.Unlock()
 	return slices.Clone(s.p.sim.unreached)
+}
+
+func (s *fakeStandby) ReachesAll() bool {
+	s.p.sim.mu.Lock()
+	defer s.p.sim.mu.Unlock()
+	return s.p.sim.relayed
 }
 
 func (s *fakeStandby) Activate(context.Context) error {

@@ -166,7 +166,7 @@ func (ss *standbys) apply(ctx context.Context, s *standby, m *message) *message 
 	case kindCopy:
 		s.term.hot = true
 	}
-	return &message{Unreached: s.copy.Unreached()}
+	return &message{Unreached: listUnreached(s.copy)}
 }
 
 // awaitFailure asks the witness for the takeover when the owner's connection ends.

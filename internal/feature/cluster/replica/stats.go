@@ -75,11 +75,12 @@ func (m *Manager) Stats() Stats {
 }
 
 // CountUnprotected counts the movable meetings and edges that have been unprotected for at least a
-// duration, by their hot standby. The empty ID counts those that have none.
+// duration, by their hot standby. The empty ID counts those that have none. A participant who would
+// follow with an ICE restart does not count.
 func (m *Manager) CountUnprotected(atLeast time.Duration) map[node.ID]int {
 	counts := map[node.ID]int{}
 	for _, s := range m.statuses() {
-		if s.Movable && !s.Protected && time.Since(s.unprotectedAt) >= atLeast {
+		if s.Movable && !s.recoverable && time.Since(s.unprotectedAt) >= atLeast {
 			counts[s.Standby]++
 		}
 	}
