@@ -125,7 +125,7 @@ func NewAccountPrincipal(id, name string, roles []string, expires time.Time) Pri
 
 func newAdminTokenPrincipal() Principal {
 	roles := []string{Operator}
-	return Principal{Actor: "admin-token", Kind: KindAdminToken, Name: "admin-token", Roles: roles, Permissions: collectPermissions(roles)}
+	return Principal{Actor: AdminTokenActor, Kind: KindAdminToken, Name: "admin-token", Roles: roles, Permissions: collectPermissions(roles)}
 }
 
 // newTokenPrincipal withholds TokensCreate, so that a token cannot outlive its expiry or revocation.
@@ -179,3 +179,6 @@ func SetObject(ctx context.Context, object string) {
 		r.object = object
 	}
 }
+
+// AdminTokenActor is the actor of requests with the admin token of the data directory.
+const AdminTokenActor = "admin-token"

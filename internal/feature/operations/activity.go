@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/netip"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/refusals"
 	"github.com/sotto-edge/sotto/internal/control/usage"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/turn"
@@ -83,6 +86,9 @@ func (d activityLog) Witness(e signaling.LifeEvent) {
 func actorID(p signaling.Person) string { return cmp.Or(p.Account, p.ID) }
 
 func (d activityLog) recordAdminRequest(r adminaccess.Record) {
+	if isLocalCheck(r) {
+		return
+	}
 	e := activity.Entry{Kind: activity.Admin, Event: r.Operation, Actor: r.Actor, Source: refusals.FormatSource(r.Remote), Room: r.Room, Object: r.Object}
 	if r.Denial != "" {
 		e.Kind, e.Event, e.Outcome, e.Reason = activity.Security, cmp.Or(r.Operation, "administer"), activity.Refused, r.Denial
@@ -104,6 +110,16 @@ func (d activityLog) recordAdminRequest(r adminaccess.Record) {
 	} else {
 		d.Add(e)
 	}
+}
+
+// isLocalCheck reports whether a request is one with which doctor examines the node on its own machine.
+func isLocalCheck(r adminaccess.Record) bool {
+	if r.Actor != adminaccess.AdminTokenActor || r.Status != http.StatusOK || !slices.Contains([]string{"run-doctor", "get-cluster", "list-node-links"}, r.Operation) {
+		return false
+	}
+	remote, _ := netip.ParseAddrPort(r.Remote) // without either result, the request is recorded
+	local, _ := hostaddr.ListAssigned()
+	return hostaddr.Contains(local, remote.Addr().Unmap())
 }
 
 // Activity implements admin.Activity.

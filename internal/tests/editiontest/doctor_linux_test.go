@@ -41,4 +41,9 @@ media = {port = 0, shards = 1, kernel_fan_out = false, receive_buffer = %d, publ
 	text := strings.NewReplacer(fmt.Sprint(2*limit), fmt.Sprint(limit), "198.19.0.1", "198.19.0.2").Replace(string(must.Get(os.ReadFile(file))(t)))
 	must.Succeed(t, os.WriteFile(file, []byte(text), 0o600))
 	expect(small, `warn +open files +limit (699|700)\n`)
+
+	_, entries, _ := lab.RunCommand(t, nil, exec.Command(program, "ctl", "--config", file, "activity"))
+	if !strings.Contains(entries, "server.started") || strings.Contains(entries, "run-doctor") {
+		t.Errorf("the activity log after doctor:\n%s", entries)
+	}
 }
