@@ -15,7 +15,8 @@ import (
 func DescribeBackup(cfg config.Config, dir string, features []*store.Domain) backups.Target {
 	return backups.Target{
 		Name: supervisor.Core, Dir: dir, Store: DescribeStore(cfg, dir, features),
-		Markers: &operations.DatabaseMarkers{Store: cfg.Store, DataDir: dir},
+		Markers:      &operations.DatabaseMarkers{Store: cfg.Store, DataDir: dir},
+		SingleServer: cfg.Store.Database == "" && !cfg.Cluster.WitnessOnly,
 		Files: []string{
 			"seed", "owner-token", "webhook-secret", "admin", "tls", settings.FileName,
 			// Not the join tokens: a restore would make used ones valid again.

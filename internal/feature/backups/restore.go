@@ -141,7 +141,7 @@ func Restore(ctx context.Context, c RestoreConfig, targets []Target, out io.Writ
 			return err
 		}
 	}
-	err = errors.Join(r.shareLine(ctx), r.restoreFiles(ctx, targets))
+	err = errors.Join(r.shareLine(ctx), r.restoreFiles(ctx, targets), r.endMembership())
 	if err == nil && len(r.jobs)+r.recordingLists == 0 {
 		return fmt.Errorf("restore: %s has no keys or recordings of node %s", c.From, c.Node)
 	}

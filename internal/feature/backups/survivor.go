@@ -3,6 +3,7 @@ package backups
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,4 +36,17 @@ func (j *restoreJob) isOfOwnCluster() bool {
 	return err == nil && slices.ContainsFunc(j.staged.Manifest.Entries, func(e backup.Entry) bool {
 		return e.Name == "files/"+file && e.SHA256 == hex.EncodeToString(sum[:])
 	})
+}
+
+// endMembership makes a single server of a member that was restored into SQLite, on which no member starts.
+func (r *restorer) endMembership() error {
+	if r.cfg.Verify || len(r.jobs) == 0 {
+		return nil
+	}
+	t := r.jobs[0].target
+	if !t.SingleServer || !t.hasDatabase() || !pki.Exists(datadir.Cluster(t.Dir)) {
+		return nil
+	}
+	fmt.Fprintln(r.out, "note: store.database is empty, so this machine is now a single server, and no member of the cluster")
+	return t.asOwner(func() error { return os.RemoveAll(datadir.Cluster(t.Dir)) })
 }

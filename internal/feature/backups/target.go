@@ -33,6 +33,8 @@ type Target struct {
 	Markers LossMarkers
 	// CheckSchemas may refuse a backup by the schemas of its database. It may be nil.
 	CheckSchemas func([]string) error
+	// SingleServer is set for an appliance whose configuration rules out membership of a cluster.
+	SingleServer bool
 
 	ownUser       bool                   // Dir belongs to a service, which may run as its own user
 	optional      bool                   // a restore can do without its backup

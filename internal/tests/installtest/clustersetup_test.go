@@ -75,8 +75,7 @@ func TestClusterSetupOfSotto(t *testing.T) {
 	restored.machine = bootMachine(t, shared, attachNetwork(t, restored.address))
 	restored.addHostName()
 	restored.run("hostname node1; dpkg --force-unsafe-io -i /mnt/test/*.deb; mkdir -p /mnt/nas; cp -a /mnt/test/backups /mnt/nas/sotto")
-	restored.expectFailure("install -D -m 600 /mnt/test/kit /safe/kit\n"+readBlock(t, "reference/cluster.md", "--extract-config"), "cluster leave")
-	restored.run(readBlock(t, "reference/cluster.md", "leave --force"))
+	restored.run("install -D -m 600 /mnt/test/kit /safe/kit\n" + readBlock(t, "reference/cluster.md", "--extract-config"))
 	restored.await(awaitKMS, email)
 	restored.connectDirectly(shared).expectKey(key)
 }
@@ -109,8 +108,7 @@ func TestClusterSetupWithOwnDatabase(t *testing.T) {
 	single := &clusterMachine{address: "198.18.1.12"}
 	single.machine = bootMachine(t, shared, attachNetwork(t, single.address))
 	single.run("dpkg --force-unsafe-io -i /mnt/test/*.deb; " + edgeSetup + " --no-dns-check --set acme.mode=off")
-	single.expectFailure(adaptCommands(readBlock(t, "operate/sotto-edge.md", "edge restore")), "cluster leave")
-	single.run(strings.ReplaceAll(readBlock(t, "reference/cluster.md", "leave --force"), "sotto", "sotto-edge"))
+	must.Succeed(t, contains(single.run(adaptCommands(readBlock(t, "operate/sotto-edge.md", "edge restore"))), "now a single server"))
 	single.connectDirectly(shared).holdMeeting(ownerToken).leave()
 }
 
