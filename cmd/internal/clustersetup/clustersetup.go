@@ -44,7 +44,7 @@ type Commands struct {
 
 type cluster struct {
 	URL            string            `arg:"" optional:"" help:"URL of an administrator of your own PostgreSQL, such as postgres://admin@db1,db2/postgres?sslmode=verify-full. The password comes from PGPASSWORD, ~/.pgpass or a prompt. Without it, three nodes run PostgreSQL, Patroni and etcd."`
-	VirtualAddress netip.Addr        `help:"Spare IPv4 address in the nodes' subnet, which keepalived keeps on a node that is ready. Without it, the cluster needs a load balancer." placeholder:"ADDRESS"`
+	VirtualAddress netip.Addr        `help:"Spare IPv4 or IPv6 address in the nodes' subnet, which keepalived keeps on a node that is ready. Without it, the cluster needs a load balancer." placeholder:"ADDRESS"`
 	Set            map[string]string `mapsep:"none" help:"Configuration key, such as cluster.advertise=10.0.0.1. Repeat it for several." placeholder:"KEY=VALUE"`
 }
 

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -40,8 +41,8 @@ var (
 
 // Check returns an error if this machine cannot hold a virtual address.
 func Check(addr netip.Addr) error {
-	if !addr.Is4() || !addr.IsGlobalUnicast() {
-		return fmt.Errorf("the virtual address %s is no unicast IPv4 address", addr)
+	if !addr.IsGlobalUnicast() || addr.Zone() != "" {
+		return fmt.Errorf("the virtual address %s is no unicast address: give an IPv4 or IPv6 address that is not link-local", addr)
 	}
 	var missing []string
 	for _, program := range []string{"/usr/sbin/keepalived", "/usr/bin/curl"} {
@@ -89,21 +90,12 @@ func CheckUnused(ctx context.Context, addr netip.Addr) error {
 	if err == nil {
 		_ = conn.Close() // nothing was sent
 	}
-	neighbors, _ := os.ReadFile("/proc/net/arp") // a machine behind a firewall still answers ARP
-	if err == nil || errors.Is(err, syscall.ECONNREFUSED) || hasNeighbor(string(neighbors), addr) {
+	// A machine behind a firewall still answers ARP and Neighbor Discovery. keepalived's package depends on ip.
+	neighbor, _ := exec.CommandContext(ctx, "ip", "neighbor", "show", "to", addr.String()).Output()
+	if err == nil || errors.Is(err, syscall.ECONNREFUSED) || strings.Contains(string(neighbor), " lladdr ") {
 		return fmt.Errorf("another machine has the address %s: the virtual address must be a spare one", addr)
 	}
 	return nil
-}
-
-// hasNeighbor reports whether the text of /proc/net/arp has a complete entry for an address.
-func hasNeighbor(table string, addr netip.Addr) bool {
-	for line := range strings.Lines(table) {
-		if fields := strings.Fields(line); len(fields) > 2 && fields[0] == addr.String() && fields[2] != "0x0" {
-			return true
-		}
-	}
-	return false
 }
 
 // IsRunning reports whether keepalived runs on this machine. It needs no privileges.
@@ -132,13 +124,13 @@ func Install(ctx context.Context, addr netip.Addr, dataDir string) error {
 
 func formatFiles(addr netip.Addr, ifName, dataDir string) []systemd.File {
 	// The ID must be unique on the link, and from 1 to 255. The last byte is so within a /24.
-	routerID := fmt.Sprint(max(addr.As4()[3], 1))
+	routerID := fmt.Sprint(max(addr.As16()[15], 1))
 	instanceFile := "'" + strings.ReplaceAll(filepath.Join(dataDir, "node.json"), "'", `'\''`) + "'"
 	dir := filepath.Dir(hostaddr.VirtualFile)
 	return []systemd.File{
 		{Path: systemd.UnitDir + "/" + unit, Content: header + unitFile},
 		{Path: dir + "/check-ready", Content: strings.Replace(scriptTemplate, "@INSTANCE_FILE@", instanceFile, 1), Mode: 0o755},
-		{Path: dir + "/keepalived.conf", Content: header + strings.NewReplacer("@INTERFACE@", ifName, "@ROUTER_ID@", routerID, "@ADDRESS@", addr.String()).Replace(configTemplate)},
+		{Path: dir + "/keepalived.conf", Content: header + strings.NewReplacer("@INTERFACE@", ifName, "@ROUTER_ID@", routerID, "@ADDRESS@", netip.PrefixFrom(addr, addr.BitLen()).String()).Replace(configTemplate)},
 		{Path: hostaddr.VirtualFile, Content: addr.String() + "\n"},
 	}
 }

@@ -43,18 +43,16 @@ func TestScriptFollowsReadiness(t *testing.T) {
 	}
 }
 
-func FuzzHasNeighbor(f *testing.F) {
-	for table, want := range map[string]bool{
-		"IP address HW type Flags\n198.18.0.1 0x1 0x2 02:00:00:00:00:01 * eth0\n": true,
-		"198.18.0.1 0x1 0x0 00:00:00:00:00:00 * eth0\n198.18.0.10 0x1 0x2":        false,
-	} {
-		if f.Add(table); hasNeighbor(table, virtual) != want {
-			f.Errorf("%q: want %t", table, want)
+func TestAddressesOfBothFamilies(t *testing.T) {
+	for _, prefix := range []string{"198.18.0.17/32", "2001:2::111/128"} {
+		config := formatFiles(netip.MustParsePrefix(prefix).Addr(), "eth0", "/data")[2].Content
+		if !strings.Contains(config, " "+prefix+"\n") || !strings.Contains(config, "virtual_router_id 17\n") {
+			t.Errorf("for %s:\n%s", prefix, config)
 		}
 	}
-	f.Fuzz(func(t *testing.T, table string) {
-		if hasNeighbor(table, virtual) && !strings.Contains(table, virtual.String()) {
-			t.Errorf("found in %q", table)
+	for _, addr := range []string{"fe80::1", "2001:2::1%eth0", "ff02::12", "224.0.0.18", "::"} {
+		if err := Check(netip.MustParseAddr(addr)); err == nil || !strings.Contains(err.Error(), "no unicast") {
+			t.Errorf("%s: %v", addr, err)
 		}
-	})
+	}
 }

@@ -195,7 +195,11 @@ func (p *clusterPlan) printNextSteps(l Layout) {
 	fmt.Fprintf(p.node.Out, "\nThis server is the first node. Next:\n\n1. Allow %s between the nodes. Then run this on two further machines:\n", ports)
 	fmt.Fprintf(p.node.Out, "     ssh root@%s %s setup invite | %[2]s setup join\n", p.machine.Addr, p.node.Edition)
 	if p.Virtual.IsValid() {
-		fmt.Fprintf(p.node.Out, "2. Replace the DNS records of the cluster's name by this one, or let your NAT forward its TCP ports there:\n     %s. A %s\n", name, p.Virtual)
+		record := "A"
+		if p.Virtual.Is6() {
+			record = "AAAA"
+		}
+		fmt.Fprintf(p.node.Out, "2. Replace the DNS records of the cluster's name by this one, or let your NAT forward its TCP ports there:\n     %s. %s %s\n", name, record, p.Virtual)
 		return
 	}
 	fmt.Fprintf(p.node.Out, `2. Create a TCP load balancer with all nodes as its targets:
