@@ -343,16 +343,21 @@ func (c *edgeCluster) replaceFirstNode(t *testing.T, install string) {
 	primary := c.nodes[slices.IndexFunc(c.nodes, (*clusterMachine).isPrimary)]
 	standby.run("systemctl stop sotto-patroni")
 	primary.await(psql+"'SELECT application_name, sync_state FROM pg_stat_replication'", "db-198-18-1-5|sync")
-	primary.run(psql + `"ALTER SYSTEM SET wal_keep_size = 0" -c "ALTER SYSTEM SET max_slot_wal_keep_size = '32MB'" -c "SELECT pg_reload_conf()"
-		for i in 1 2 3 4 5; do ` + psql + `"CREATE TABLE filler$i ()" -c "SELECT pg_switch_wal()" -c CHECKPOINT; done`)
+	primary.dropLog()
 	standby.run("systemctl start sotto-patroni")
-	m.await("sotto-edge ctl cluster status", "node "+standby.name+" is neither the primary nor a standby", "sotto-edge setup cluster")
-	must.Succeed(t, contains(standby.run("sotto-edge setup cluster"), "copies the primary again"))
+	m.await("sotto-edge ctl cluster status", "node "+standby.name+" is neither the primary nor a standby")
+	standby.await("journalctl -u sotto-patroni | grep cloning", "cloning the primary again")
+	awaitRedundancy(m)
+	standby.await("test ! -e /var/lib/sotto-postgres/data.stale")
+
+	// So is one whose clone was interrupted.
+	standby.run("systemctl stop sotto-patroni; cd /var/lib/sotto-postgres/data; mv backup_label{.old,}; rm global/pg_control; systemctl start sotto-patroni")
+	standby.await(psql+"'SELECT status FROM pg_stat_wal_receiver'", "streaming")
 	awaitRedundancy(m)
 
 	// A fourth node only uses the database.
 	fourth := bootClusterMachine(t, c.shared, "sotto-edge", "node4", "198.18.1.6")
-	fourth.run("systemctl disable --now etcd postgresql; rm /usr/bin/{etcd,patroni}; dpkg --force-unsafe-io -i /mnt/test/*.deb")
+	fourth.run("systemctl disable --now etcd postgresql; mv /usr/bin/{etcd,patroni} /root; dpkg --force-unsafe-io -i /mnt/test/*.deb")
 	must.Succeed(t, contains(fourth.run(m.saveInvitation(join)), "three servers on other nodes"))
 	awaitRedundancy(fourth)
 
@@ -364,11 +369,37 @@ func (c *edgeCluster) replaceFirstNode(t *testing.T, install string) {
 	server{t, standby.address + ":443", c.roots}.holdMeeting(c.ownerToken).leave()
 	c.expectClosedRooms()
 
+	// A former primary that lacks a part of the log follows the new one too.
+	m.dropLog()
 	primary.powerOn(t)
 	primary.await("systemctl is-active sotto-edge sotto-etcd")
+	awaitRedundancy(m)
+
 	must.Succeed(t, contains(primary.run("sotto-edge ctl cluster leave --force"), "still runs a server"))
 	primary.run(readBlock(t, "reference/cluster.md", "rm -r /etc/sotto-database"))
 	if left := primary.run("ls -d /var/lib/sotto-* 2>/dev/null || true; ss -Htln 'sport >= 8451 and sport <= 8454'"); left != "" {
 		t.Errorf("the removal has left: %s", left)
 	}
+	cutPower(primary)
+	c.promoteFourthNode(t, fourth, m)
+}
+
+// dropLog makes a primary drop the write-ahead log that a stopped standby needs.
+func (m *clusterMachine) dropLog() {
+	m.run(psql + `"ALTER SYSTEM SET wal_keep_size = 0" -c "ALTER SYSTEM SET max_slot_wal_keep_size = '32MB'" -c "SELECT pg_reload_conf()"
+		for i in 1 2 3 4 5; do ` + psql + `"CREATE TABLE filler (); DROP TABLE filler" -c "SELECT pg_switch_wal()" -c CHECKPOINT; done
+		` + psql + `"ALTER SYSTEM RESET ALL" -c "SELECT pg_reload_conf()"`)
+}
+
+// promoteFourthNode makes a node the database's server in place of one that has left. The database then
+// outlasts the loss of its primary, which needs that node's vote.
+func (c *edgeCluster) promoteFourthNode(t *testing.T, fourth, primary *clusterMachine) {
+	fourth.await("sotto-edge ctl cluster status", "N+1 does not hold", "fewer than three")
+	fourth.expectRefusal("sotto-edge setup cluster", "apt install patroni etcd-server")
+	must.Succeed(t, contains(fourth.run("mv /root/{etcd,patroni} /usr/bin; sotto-edge setup cluster"), "Removed the former server"))
+	awaitRedundancy(fourth, primary)
+	c.closeRoom(fourth)
+	cutPower(primary)
+	c.expectQuorum(fourth)
+	c.expectClosedRooms()
 }

@@ -80,4 +80,8 @@ func formatPatroniConfig(addr netip.Addr, version int) systemd.File {
 		"@POSTGRES@", withPort(dbcluster.PostgresPort), "@PATRONI@", withPort(dbcluster.PatroniPort), "@ETCD@", withPort(dbcluster.EtcdClientPort))
 }
 
+func formatStandbyWatch(addr netip.Addr, version int) systemd.File {
+	return fillTemplate(dbcluster.ConfigDir+"/watch-standby", "watch-standby", "@NAME@", formatName(addr), "@BIN_DIR@", locatePostgres(version))
+}
+
 func formatBootstrap() systemd.File { return fillTemplate(bootstrapFile, "bootstrap.yml") }

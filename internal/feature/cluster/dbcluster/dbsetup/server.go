@@ -116,7 +116,7 @@ func (m Machine) startPatroni(ctx context.Context, c Cluster) error {
 	}
 	clients := systemd.File{Path: patroniClientsFile, Content: string(ca) + encodeCertificate(observer.Leaf.Raw)}
 	return m.startUnit(ctx, c, postgresKey, func() []systemd.File {
-		return []systemd.File{clients, formatPatroniConfig(m.Addr, c.Version), formatPatroniUnit()}
+		return []systemd.File{clients, formatPatroniConfig(m.Addr, c.Version), formatStandbyWatch(m.Addr, c.Version), formatPatroniUnit()}
 	})
 }
 
@@ -164,8 +164,8 @@ func (m Machine) awaitServer(ctx context.Context, limit time.Duration) error {
 	}), patroniUnit)
 }
 
-// discardStandby moves the data of a standby aside, so that Patroni clones the primary. That is needed
-// once the primary has dropped the log that the standby lacks.
+// discardStandby moves the data of a standby aside, so that Patroni clones the primary. That repairs
+// damaged data too, which the script watch-standby leaves alone.
 func (m Machine) discardStandby(ctx context.Context) error {
 	health, err := dbcluster.NewObserver().ReadHealth(ctx)
 	if own := health.FindServer(m.Addr); err != nil || own.IsWorking() || own.Cloning {
