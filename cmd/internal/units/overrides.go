@@ -5,6 +5,8 @@ import (
 	"os"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -52,7 +54,7 @@ func (cfg Config) applyOverrides(specs []Spec) error {
 	})
 	shared = append(shared, datadir.SeparatedRoot(cfg.DataDir))
 	own := []string{cfg.DataDir, datadir.Recordings(cfg.DataDir, cfg.Appliance.Recording.Directory)}
-	overrides := map[string]systemd.Override{"sotto.service": {Writable: slices.Concat(shared, own)}}
+	overrides := map[string]systemd.Override{"sotto.service": {Writable: slices.Concat(shared, own), Credentials: listDatabaseCredentials(supervisor.Core)}}
 	for _, spec := range specs {
 		override := systemd.Override{Writable: slices.Concat(shared, spec.Outputs), PrivilegedPort: spec.PrivilegedPort}
 		if file := datadir.KMSSealKey(spec.Dirs[0]); spec.Name == "kms" && sealkey.IsProtected(file) {
@@ -61,7 +63,17 @@ func (cfg Config) applyOverrides(specs []Spec) error {
 		if credential := secretfile.LocateCredential(spec.Dirs[0]); credential.IsInstalled() {
 			override.Credentials = append(override.Credentials, credential)
 		}
+		override.Credentials = append(override.Credentials, listDatabaseCredentials(spec.Name)...)
 		overrides["sotto@"+spec.Name+".service"] = override
 	}
 	return systemd.ApplyOverrides(context.Background(), overrides)
+}
+
+func listDatabaseCredentials(name string) (credentials []systemd.Credential) {
+	for _, f := range servicesecrets.ListDatabaseFiles(name) {
+		if credential := secretfile.LocateFileCredential(f.Path); credential.IsInstalled() {
+			credentials = append(credentials, credential)
+		}
+	}
+	return credentials
 }

@@ -74,6 +74,13 @@ func (m Machine) Protect(ctx context.Context) (err error) {
 			dirs, units = append(dirs, dir), append(units, formatUnit(dir))
 		}
 	}
+	plain, failure := m.encryptDatabaseFiles(ctx)
+	err = errors.Join(err, failure)
+	for _, f := range plain {
+		if !slices.Contains(units, f.Unit) {
+			units = append(units, f.Unit)
+		}
+	}
 	if unprepared := systemd.Prepare(ctx); unprepared != nil || len(units) == 0 {
 		return errors.Join(err, unprepared)
 	}
@@ -83,6 +90,9 @@ func (m Machine) Protect(ctx context.Context) (err error) {
 	for _, dir := range dirs {
 		err = errors.Join(err, encryptSecrets(dir))
 	}
+	for _, f := range plain {
+		err = errors.Join(err, os.Remove(f.Path))
+	}
 	return err
 }
 
@@ -91,7 +101,7 @@ func (m Machine) Unprotect(ctx context.Context) (err error) {
 	for _, dir := range m.listDirs() {
 		err = errors.Join(err, m.unprotectDir(ctx, dir))
 	}
-	return errors.Join(err, systemd.Prepare(ctx))
+	return errors.Join(err, m.visitDatabaseFiles(DatabaseFile.unprotect), systemd.Prepare(ctx))
 }
 
 func (m Machine) unprotectDir(ctx context.Context, dir string) error {
@@ -125,7 +135,7 @@ func (m Machine) unprotectDir(ctx context.Context, dir string) error {
 type Status struct {
 	Credentials []systemd.Credential
 	// These list services by name.
-	Unencrypted   []string // with a secret in a plain file
+	Unencrypted   []string // with a secret in a plain file; also the path of a plain DatabaseFile
 	Unrecoverable []string // whose storage key the seal key does not recover
 }
 
@@ -155,5 +165,9 @@ func (m Machine) Examine() (s Status, _ error) {
 			}
 		}
 	}
-	return s, nil
+	if len(s.Credentials) == 0 {
+		return s, nil
+	}
+	err := m.visitDatabaseFiles(func(f DatabaseFile, _ []byte) error { return f.examine(&s) })
+	return s, err
 }

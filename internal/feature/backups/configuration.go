@@ -21,6 +21,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -43,6 +44,8 @@ type configuration struct {
 	Environment *savedFile           `json:"environment,omitempty"`
 	Files       map[string]savedFile `json:"files"`   // by path, relative to the document's directory
 	Omitted     []string             `json:"omitted"` // files that the installation also depends on
+	// SealedFiles are further Files, whose content is encrypted under the seal key.
+	SealedFiles map[string]savedFile `json:"sealedFiles,omitempty"`
 }
 
 // savedFile names its owners, because user IDs differ between machines.
@@ -142,11 +145,13 @@ func collectConfiguration(file string) (c configuration, err error) {
 		}
 	}
 	referenced, err := listReferencedFiles(file)
-	c.Files = map[string]savedFile{}
+	c.Files, c.SealedFiles = map[string]savedFile{}, map[string]savedFile{}
 	for _, name := range referenced {
 		relative, _ := filepath.Rel(filepath.Dir(c.Path), name) // empty, and so omitted, for a relative name
 		if saved, err := saveFile(os.OpenInRoot(filepath.Dir(c.Path), relative)); err == nil {
 			c.Files[relative] = saved
+		} else if f, ok := servicesecrets.FindDatabaseFile(name); ok && relative == filepath.Base(name) {
+			c.addPassfile(f)
 		} else {
 			c.Omitted = append(c.Omitted, name)
 		}
@@ -239,6 +244,9 @@ func (c *configuration) install(file string, force bool, out io.Writer) error {
 
 // install keeps a different file that is in place, under another name if force is set.
 func (f savedFile) install(name string, force bool, out io.Writer) error {
+	if done, err := f.installCredential(name, force, out); done {
+		return err
+	}
 	switch current, err := os.ReadFile(name); {
 	case errors.Is(err, fs.ErrNotExist), name == systemd.ConfigFile && err == nil && systemd.IsPlaceholder(current):
 	case err != nil:

@@ -207,6 +207,9 @@ func (c RecoverConfig) fetchConfiguration(ctx context.Context) (_ *configuration
 		if err = carrier.stage(ctx, r.identities); err == nil {
 			saved, err = readConfiguration(carrier.staged, r.identities)
 		}
+		if saved != nil {
+			saved.openPassfiles(carrier.sealKey)
+		}
 		if err = errors.Join(err, carrier.close()); err != nil || saved != nil || c.hasSealKey() {
 			break
 		}

@@ -14,6 +14,9 @@ import (
 // BuiltinHostsFile has the addresses of the built-in database's servers, one on each line.
 const BuiltinHostsFile = "/var/lib/sotto-database/hosts"
 
+// BuiltinObserverFile is the certificate and the key with which the appliance reads Patroni's state.
+const BuiltinObserverFile = "/etc/sotto-database/observer.pem"
+
 // BuiltinNames are the hosts in the URLs of the built-in database. Each stands for one line of
 // BuiltinHostsFile, so that replacing a server changes no URL and needs no restart. DNS does not
 // resolve the domain alt (RFC 9476).

@@ -45,6 +45,9 @@ func Parse(database, application string) (*Config, error) {
 	if err != nil {
 		return nil, err // pgx redacts the password
 	}
+	if err := readProtectedPassword(cfg, database); err != nil {
+		return nil, err
+	}
 	c := &Config{ConnConfig: cfg, fromURL: map[string]string{}, fromRole: map[string]string{}}
 	for _, name := range listSettings() {
 		c.fromURL[name] = cfg.RuntimeParams[name]

@@ -93,10 +93,10 @@ func TestDebianCluster(t *testing.T) {
 		m.await(status, "N+1 holds", "zone-a", "zone-c")
 		m.await("sotto content status", "search: running")
 		m.await("sotto kms state && sotto ctl users list", email)
-		for _, secret := range []string{"/etc/sotto/kms.pgpass", "/etc/sotto/identity.pgpass", "/etc/sotto/sip.pgpass", "/var/lib/sotto-services/kms-seal/key", "/var/lib/sotto-services/content/search.key"} {
+		for _, secret := range []string{"/etc/sotto/kms.pgpass*", "/etc/sotto/identity.pgpass*", "/etc/sotto/sip.pgpass*", "/var/lib/sotto-services/kms-seal/key", "/var/lib/sotto-services/content/search.key"} {
 			m.expectDenied("sotto", "cat "+secret)
 		}
-		for _, secret := range []string{configFile, "/etc/sotto/core.pgpass", "/etc/sotto/tls/tls.key"} {
+		for _, secret := range []string{configFile, "/etc/sotto/core.pgpass*", "/etc/sotto/tls/tls.key"} {
 			m.expectDenied("sotto-kms", "cat "+secret)
 		}
 		m.await("sotto ctl sip status", m.run("hostname"))

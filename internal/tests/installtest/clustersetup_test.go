@@ -4,6 +4,7 @@ package installtest
 
 import (
 	"fmt"
+	"path"
 	"runtime"
 	"strings"
 	"testing"
@@ -56,6 +57,10 @@ func TestClusterSetupOfSotto(t *testing.T) {
 			pair := m.run(fmt.Sprintf("systemd-creds decrypt --name=%s /etc/sotto-database/%[1]s.cred - 2>/dev/null", name))
 			known[pair[strings.Index(pair, "-----BEGIN PRIVATE"):]] = "key of " + name
 		}
+		for _, file := range []string{"sotto/core.pgpass", "sotto/kms.pgpass", "sotto/identity.pgpass", "sotto/sip.pgpass", "sotto-database/observer.pem"} {
+			secret := m.run(fmt.Sprintf("systemd-creds decrypt --name=sotto-%s /etc/%s.cred - 2>/dev/null", path.Base(file), file))
+			known[secret[max(strings.LastIndex(secret, ":")+1, strings.Index(secret, "-----BEGIN PRIVATE")):]] = file
+		}
 	}
 	known.addKit(first.machine, "/run/kit")
 	for _, disk := range disks {
@@ -64,6 +69,8 @@ func TestClusterSetupOfSotto(t *testing.T) {
 	last.expectFailure("psql -w 'host="+first.address+" port=8451 user=sotto_core dbname=sotto_kms sslmode=require' -c SELECT", "no pg_hba.conf entry")
 	first.await("sotto backup; sotto restore --verify --kit /run/kit")
 	first.run("cp -a /var/backups/sotto /mnt/test/backups; cp /run/kit /mnt/test")
+
+	last.changeProtection()
 
 	cutPower(first)
 	last.await("sotto ctl conferences open; " + awaitKMS)
@@ -77,7 +84,21 @@ func TestClusterSetupOfSotto(t *testing.T) {
 	restored.run("hostname node1; dpkg --force-unsafe-io -i /mnt/test/*.deb; mkdir -p /mnt/nas; cp -a /mnt/test/backups /mnt/nas/sotto")
 	restored.run("install -D -m 600 /mnt/test/kit /safe/kit\n" + readBlock(t, "reference/cluster.md", "--extract-config"))
 	restored.await(awaitKMS, email)
+	restored.run("cd /etc/sotto; test ! -e kms.pgpass; ls kms.pgpass.{cred,recovery}")
 	restored.connectDirectly(shared).expectKey(key)
+}
+
+// changeProtection turns the credentials for the database into files and back, and repairs damaged ones.
+func (m *clusterMachine) changeProtection() {
+	const files, restart = "/etc/sotto{/core.pgpass,/kms.pgpass,-database/observer.pem}", "; systemctl restart sotto"
+	for _, script := range []string{
+		"sotto setup seal-key unprotect; ls " + files + restart,
+		"sotto setup seal-key protect; for file in " + files + "; do test ! -e $file; done",
+		"echo damaged | tee " + files + ".cred; sotto setup seal-key protect" + restart + "; systemctl reload sotto",
+	} {
+		m.run(script)
+		m.await(awaitKMS+"; sotto ctl cluster status", email, "N+1 holds")
+	}
 }
 
 // TestClusterSetupWithOwnDatabase needs none of the built-in database's packages.

@@ -65,7 +65,7 @@ func TestRecoveryAfterLossOfPostgreSQL(t *testing.T) {
 
 	m.await("sotto ctl sip routes set main direction=inbound number=+16502530000 label=Reception")
 	m.run(stop + createDatabases + "systemctl start sotto; sotto backup")
-	m.run(stop + "rm -r /var/lib/sotto* /etc/sotto/*.pgpass; cat /root/placeholder > " + configFile)
+	m.run(stop + "rm -r /var/lib/sotto* /etc/sotto/*.pgpass*; cat /root/placeholder > " + configFile)
 	for _, name := range []string{"core", "kms", "identity", "sip"} {
 		must.Get(database.Query(t.Context(), "postgres", "DROP DATABASE sotto_"+name+" WITH (FORCE)"))(t)
 		must.Get(database.Query(t.Context(), "postgres", "DROP ROLE sotto_"+name))(t)

@@ -8,10 +8,10 @@
 package dbcluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,6 +20,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/net/egress"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 )
 
@@ -39,7 +40,7 @@ const (
 	ConfigDir = "/etc/sotto-database"
 	CAFile    = ConfigDir + "/ca.crt"
 	// ObserverFile is a client certificate with its key. Only Patroni accepts it, and only for reading.
-	ObserverFile = ConfigDir + "/observer.pem"
+	ObserverFile = pgconfig.BuiltinObserverFile
 	// EtcdSocket serves the metrics of this machine's member of etcd. etcd requires the form HOST:PORT.
 	EtcdSocket = "/run/sotto-etcd/metrics:0"
 )
@@ -76,8 +77,9 @@ func NewObserver() *Observer {
 // fetchFromPatroni reads the certificates each time, because setup may replace them.
 func fetchFromPatroni(ctx context.Context, host netip.Addr, path string, out any) error {
 	roots, rootsErr := certfile.LoadPool(CAFile)
-	own, err := tls.LoadX509KeyPair(ObserverFile, ObserverFile)
-	if err := errors.Join(rootsErr, err); err != nil {
+	pair, readErr := secretfile.ReadFileOrCredential(ObserverFile)
+	own, err := tls.X509KeyPair(pair, pair)
+	if err := cmp.Or(rootsErr, readErr, err); err != nil {
 		return err
 	}
 	transport := egress.NewDirectTransport(&tls.Config{RootCAs: roots, Certificates: []tls.Certificate{own}})

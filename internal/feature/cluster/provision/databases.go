@@ -66,7 +66,11 @@ func (n Node) PrepareDatabases(ctx context.Context, s *Server, migrate func(Layo
 		if err := n.createDatabase(ctx, l, s, db.service, passfile); err != nil {
 			return err
 		}
-		if err := supervisor.AsOwner(passfile, func() error { return Execute(ctx, target, "SELECT") }); err != nil {
+		owned := passfile
+		if secretfile.IsCredential(passfile) {
+			owned = datadir.OfService(l.DataDir, db.service)
+		}
+		if err := supervisor.AsOwner(owned, func() error { return Execute(ctx, target, "SELECT") }); err != nil {
 			return fmt.Errorf("%s: the owner of %s must be able to read it and any sslrootcert: %w", db.key, passfile, err)
 		}
 		if db.url == "" {

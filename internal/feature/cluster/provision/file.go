@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 )
@@ -88,6 +89,11 @@ func (p permissions) applyTo(f *os.File) error {
 
 func (l Layout) readFile(path string) (file, error) {
 	f := file{Path: path, Parents: map[string]permissions{}}
+	if secret, ok := servicesecrets.FindDatabaseFile(path); ok && secretfile.IsCredential(path) {
+		content, err := secretfile.ReadFileOrCredential(path)
+		f.permissions, f.Content = permissions{secret.User, secret.User, 0o600}, content
+		return f, err
+	}
 	err := l.accessPath(path, func() error {
 		source, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 		if err != nil {
@@ -123,14 +129,19 @@ func (l Layout) installFile(f file, out io.Writer) error {
 	}
 	return l.accessPath(f.Path, func() error {
 		note := ""
-		if exists {
+		if exists && !secretfile.IsCredential(f.Path) { // storing a credential keeps the old one
 			old.Path += ".before-" + time.Now().UTC().Format("20060102T150405.000")
 			if err := old.write(); err != nil {
 				return err
 			}
 			note = "; the previous file is " + filepath.Base(old.Path)
 		}
-		if err := f.write(); err != nil {
+		if f.isDatabaseFile() && l.isProtected() {
+			err, note = l.storeCredential(f.Path, f.Content), " as a systemd credential"+note
+		} else {
+			err = f.write()
+		}
+		if err != nil {
 			return fmt.Errorf("write %s: %w", f.Path, err)
 		}
 		fmt.Fprintf(out, "Wrote %s%s.\n", f.Path, note)

@@ -88,16 +88,8 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 	if err := n.installConfiguration(l, in, doc, cfg.Force); err != nil {
 		return err
 	}
-	if err := machine.installClient(ctx); err != nil {
-		return err
-	}
 	if l, err = n.loadWith(in.addSettings); err != nil {
 		return err
-	}
-	for _, db := range l.listDatabases() {
-		if err := Execute(ctx, db.url, "SELECT"); err != nil {
-			return fmt.Errorf("%s: %w", db.key, err)
-		}
 	}
 	if !isMember && cfg.CreateStorageKeys != nil {
 		if err := cfg.CreateStorageKeys(l); err != nil {
@@ -106,6 +98,9 @@ func (n Node) Join(ctx context.Context, in Invitation, cfg JoinConfig) error {
 		if l, err = n.loadWith(in.addSettings); err != nil {
 			return err
 		}
+	}
+	if err := n.installDatabaseAccess(ctx, l, in.selectFiles(doc), machine); err != nil {
+		return err
 	}
 	for _, d := range l.Services {
 		if err := n.joinService(l, d, in, cfg); err != nil {
@@ -217,7 +212,8 @@ func (n Node) loadStaged(doc *tomledit.Document, files []file) (Layout, error) {
 	return n.resolveLayout(cfg)
 }
 
-// installConfiguration writes the configuration and its files. It checks all of them first.
+// installConfiguration writes the configuration and its files, except for those of installDatabaseAccess.
+// It checks all of them first.
 func (n Node) installConfiguration(l Layout, in Invitation, doc *tomledit.Document, force bool) error {
 	in.Config.Path, in.Config.Content = n.ConfigFile, doc.Bytes()
 	files := append(in.selectFiles(doc), in.Config)
@@ -240,9 +236,32 @@ func (n Node) installConfiguration(l Layout, in Invitation, doc *tomledit.Docume
 	if err := errors.Join(os.MkdirAll(filepath.Dir(l.DataDir), 0o755), atomicfile.Folder(l.DataDir)); err != nil {
 		return err
 	}
-	for _, f := range files {
+	for _, f := range slices.DeleteFunc(files, file.isDatabaseFile) {
 		if err := l.installFile(f, n.Out); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// installDatabaseAccess writes the secrets for the databases, whose form depends on the machine's protection,
+// and tests them.
+func (n Node) installDatabaseAccess(ctx context.Context, l Layout, files []file, machine *machinePlan) error {
+	for _, f := range files {
+		if !f.isDatabaseFile() {
+			continue
+		}
+		if err := l.installFile(f, n.Out); err != nil {
+			return err
+		}
+	}
+	machine.adoptProtection(l)
+	if err := machine.installClient(ctx); err != nil {
+		return err
+	}
+	for _, db := range l.listDatabases() {
+		if err := Execute(ctx, db.url, "SELECT"); err != nil {
+			return fmt.Errorf("%s: %w", db.key, err)
 		}
 	}
 	return nil

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster/dbsetup"
@@ -129,7 +128,8 @@ func (in Invitation) parseConfig() *tomledit.Document {
 
 // planNetwork selects this node's address, and checks it, the ports and the virtual address.
 func (p *machinePlan) planNetwork(ctx context.Context, l Layout, doc *tomledit.Document, inviter netip.AddrPort) (err error) {
-	p.machine = dbsetup.Machine{Out: p.node.Out, KeysProtected: servicesecrets.Machine{DataDir: l.DataDir, Services: l.Services}.HasCredentials()}
+	p.machine = dbsetup.Machine{Out: p.node.Out}
+	p.adoptProtection(l)
 	if err := p.node.checkPorts(l); err != nil {
 		return err
 	}
@@ -145,6 +145,13 @@ func (p *machinePlan) planNetwork(ctx context.Context, l Layout, doc *tomledit.D
 		return fmt.Errorf("%s is this node's own address: the virtual address must be a spare one", p.Virtual)
 	}
 	return keepalived.Check(p.Virtual)
+}
+
+// adoptProtection must be repeated once a joining node has its storage keys.
+func (p *machinePlan) adoptProtection(l Layout) {
+	if p != nil && l.isProtected() {
+		p.machine.StoreCredential = l.storeCredential
+	}
 }
 
 func (p *machinePlan) installClient(ctx context.Context) error {

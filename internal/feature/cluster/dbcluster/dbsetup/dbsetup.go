@@ -29,6 +29,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
@@ -54,8 +55,9 @@ type Cluster struct {
 type Machine struct {
 	Addr netip.Addr // at which the other nodes reach it
 	Out  io.Writer  // for progress
-	// KeysProtected forbids plain key files, which are otherwise the fallback without systemd credentials.
-	KeysProtected bool
+	// StoreCredential replaces a file of the appliance by a credential. It is nil unless the machine is protected,
+	// which also forbids plain files for the servers' keys, the fallback without systemd credentials.
+	StoreCredential func(path string, content []byte) error
 }
 
 // IsInstalled reports whether this machine has created or joined a built-in database.
@@ -75,7 +77,7 @@ func Load(ctx context.Context, self netip.Addr) (c Cluster, err error) {
 	}
 	var hostsErr error
 	c.Hosts, hostsErr = pgconfig.ReadBuiltinHosts(pgconfig.BuiltinHostsFile)
-	c.Observer, err = os.ReadFile(dbcluster.ObserverFile)
+	c.Observer, err = secretfile.ReadFileOrCredential(dbcluster.ObserverFile)
 	if err := errors.Join(versionErr, hostsErr, err); err != nil {
 		return c, err
 	}
@@ -114,17 +116,14 @@ func (m Machine) InstallClient(ctx context.Context, c Cluster) error {
 	if err := errors.Join(systemd.CreatePublicDir(hostsDir), os.Chown(hostsDir, uid, gid)); err != nil {
 		return err
 	}
-	files := []systemd.File{
-		{Path: dbcluster.CAFile, Content: encodeCertificate(ca.Leaf.Raw)},
-		{Path: dbcluster.ObserverFile, Content: string(c.Observer), Mode: 0o640},
-	}
+	files := []systemd.File{{Path: dbcluster.CAFile, Content: encodeCertificate(ca.Leaf.Raw)}}
 	for _, program := range []string{"sotto", "sotto-edge"} { // a cluster can change from one to the other
 		files = append(files, systemd.File{Path: systemd.UnitDir + "/" + program + ".service.d/30-database.conf", Content: applianceDropIn})
 	}
 	if _, err := systemd.PutFiles(files...); err != nil {
 		return err
 	}
-	if err := errors.Join(os.Chown(dbcluster.ObserverFile, 0, gid), dbcluster.WriteHosts(pgconfig.BuiltinHostsFile, c.Hosts)); err != nil {
+	if err := errors.Join(m.writeObserver(c.Observer, gid), dbcluster.WriteHosts(pgconfig.BuiltinHostsFile, c.Hosts)); err != nil {
 		return err
 	}
 	if _, err := systemd.PutFiles(systemd.File{Path: versionFile, Content: fmt.Sprintln(c.Version)}); err != nil {

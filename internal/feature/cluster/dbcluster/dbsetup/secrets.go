@@ -3,11 +3,13 @@ package dbsetup
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -57,7 +59,7 @@ func (s secret) write(ctx context.Context, content []byte, m Machine) error {
 	if err == nil {
 		return os.RemoveAll(s.locatePlainFile())
 	}
-	if ctx.Err() != nil || authorityKey.isEncrypted() || m.KeysProtected {
+	if ctx.Err() != nil || authorityKey.isEncrypted() || m.StoreCredential != nil {
 		return fmt.Errorf("encrypt the key of %s: %w", s.name, err)
 	}
 	fmt.Fprintf(m.Out, "Warning: %s is a plain file, because systemd credentials do not work here: %v\n", s.locatePlainFile(), err)
@@ -96,4 +98,16 @@ func checkDelivery(ctx context.Context, probe systemd.Credential) error {
 		return err
 	}
 	return probe.CheckDelivery(ctx, applianceUser)
+}
+
+// writeObserver keeps the form of a key that is in place, because a running appliance gets no new credential.
+func (m Machine) writeObserver(pair []byte, gid int) error {
+	if m.StoreCredential == nil || exists(dbcluster.ObserverFile) {
+		_, err := systemd.PutFiles(systemd.File{Path: dbcluster.ObserverFile, Content: string(pair), Mode: 0o640})
+		return errors.Join(err, os.Chown(dbcluster.ObserverFile, 0, gid))
+	}
+	if old, err := secretfile.ReadFileOrCredential(dbcluster.ObserverFile); err == nil && bytes.Equal(old, pair) {
+		return nil
+	}
+	return m.StoreCredential(dbcluster.ObserverFile, pair)
 }
