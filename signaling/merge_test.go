@@ -177,3 +177,19 @@ func TestRepeatedMergeKeepsALaterUnlock(t *testing.T) {
 		s.gather(s.center, s.newVisitor("newcomer"))
 	})
 }
+
+func TestJoinMergesItsRoomAfterTheRevocations(t *testing.T) {
+	withSites(t, false, func(t *testing.T, s *sites) {
+		host, early := s.newHost("host"), s.newVisitor("early")
+		s.gather(s.center, host, early)
+		s.cutLink()
+		s.want(early.recover(s.branch), entered)
+		host.setDoor(false, true)
+		advanceClock(3 * time.Second)
+		s.branch.cut.Store(false)
+		if s.branch.getSync().EndRevokedSessions(t.Context()); !s.branch.rooms.getCopy().HasChanges(s.branch.room) {
+			t.Error("the joins of all rooms have waited for this one's merge")
+		}
+		s.want(s.newVisitor("newcomer").enter(s.branch), wire.RoomLocked)
+	})
+}

@@ -255,7 +255,10 @@ func (s roomSync) EndRevokedSessions(ctx context.Context) {
 	for _, r := range rooms {
 		sweeps.Go(func() {
 			r.admission.owner.enforce(ctx)
-			_ = r.admission.merge.refresh(ctx) // each join repeats it
+			// Rooms are merged one at a time, and a join must wait only for that of its own room.
+			if !s.svc.cfg.getRoomCopy().HasChanges(r.id) {
+				_ = r.admission.merge.refresh(ctx) // each join repeats it
+			}
 			r.admission.sweeper.sweep(ctx)
 		})
 	}
