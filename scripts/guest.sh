@@ -14,7 +14,7 @@ mkdir -p "$out"
 packages=(
   linux-image-amd64 linux-image-6.12-amd64 initramfs-tools zstd
   systemd-sysv dbus udev openssh-server iproute2 nftables curl ca-certificates
-  docker.io docker-compose apparmor podman crun netavark age
+  docker.io docker-compose apparmor podman crun netavark
 )
 # The initial RAM disks have only what mounts the root, because an emulated CPU unpacks them.
 unshare --mount mmdebstrap --variant=apt --architectures=amd64 --include="${packages[*]}" \

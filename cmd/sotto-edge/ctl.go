@@ -26,6 +26,7 @@ type ctlCommand struct {
 	Webhooks     operationsctl.Webhooks  `cmd:"" help:"Show and resume the receivers of webhooks."`
 	Tokens       meetingctl.Tokens       `cmd:"" help:"Issue meeting tokens."`
 	Turn         turnctl.Commands        `cmd:"" help:"Manage the TURN server."`
+	Ready        ctl.Ready               `cmd:"" help:"Fail unless the server is ready, as a health check."`
 	Cluster      clusterctl.Cluster      `cmd:"" help:"Form a cluster and show its status."`
 	Node         clusterctl.Node         `cmd:"" help:"Manage the nodes of a cluster."`
 	Site         clusterctl.Site         `cmd:"" help:"Move the service to another site."`

@@ -46,7 +46,8 @@ type ctlCommand struct {
 	cli.Location
 	ctl.Flags
 
-	Turn turnctl.Commands `cmd:"" help:"Manage the TURN server."`
+	Turn  turnctl.Commands `cmd:"" help:"Manage the TURN server."`
+	Ready ctl.Ready        `cmd:"" help:"Fail unless the server is ready, as a health check."`
 }
 
 // ProvideClient gives kong the argument of the commands.

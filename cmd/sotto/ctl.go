@@ -36,6 +36,7 @@ type ctlCommand struct {
 	Captions     meetingctl.Captions     `cmd:"" help:"Connect captions connectors."`
 	Tokens       meetingctl.Tokens       `cmd:"" help:"Issue meeting tokens."`
 	Turn         turnctl.Commands        `cmd:"" help:"Manage the TURN server."`
+	Ready        ctl.Ready               `cmd:"" help:"Fail unless the server is ready, as a health check."`
 	Messaging    messagingctl.Commands   `cmd:"" help:"Manage messaging: settings, retention, contact rules and erasure."`
 	SIP          sipctl.Commands         `cmd:"" name:"sip" help:"Manage SIP gateways: trunks, routes, the dial-out policy, calls and CDRs."`
 	Cluster      clusterctl.Cluster      `cmd:"" help:"Form a cluster and show its status."`

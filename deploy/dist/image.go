@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"encoding/pem"
 	"fmt"
 	"io"
@@ -27,11 +28,23 @@ const imageUser = 65532
 // writeImage writes an OCI image layout with one multi-platform image, as a tar archive.
 func (r *release) writeImage(program string, targets []target) error {
 	var index v1.ImageIndex = empty.Index
-	for _, t := range targets {
+	var dockerImages tarball.Manifest
+	tag, _, _ := strings.Cut(r.version, "+") // the chart's default
+	name := "localhost/" + program + ":" + tag
+	for i, t := range targets {
 		image, err := r.createImage(t)
 		if err != nil {
 			return err
 		}
+		dockerName := name
+		if i > 0 { // in Docker's format, a name has one architecture
+			dockerName += "-" + t.arch
+		}
+		described, err := describeForDocker(image, dockerName)
+		if err != nil {
+			return err
+		}
+		dockerImages = append(dockerImages, described)
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{
 			Add: image, Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: t.arch}},
 		})
@@ -41,13 +54,16 @@ func (r *release) writeImage(program string, targets []target) error {
 	if err != nil {
 		return err
 	}
-	tag, _, _ := strings.Cut(r.version, "+") // the chart's default
 	if err := path.AppendIndex(index, layout.WithAnnotations(map[string]string{
-		"org.opencontainers.image.ref.name": tag, "io.containerd.image.name": "localhost/" + program + ":" + tag,
+		"org.opencontainers.image.ref.name": tag, "io.containerd.image.name": name,
 	})); err != nil {
 		return err
 	}
-	var entries []entry
+	dockerManifest, err := json.Marshal(dockerImages)
+	if err != nil {
+		return err
+	}
+	entries := []entry{newFile("manifest.json", dockerManifest)}
 	if err := fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return err
@@ -69,8 +85,27 @@ func (r *release) writeImage(program string, targets []target) error {
 	return r.writeFile(r.nameProgramArtifact(program, "oci.tar"), archive)
 }
 
+// describeForDocker returns an entry of manifest.json, without which older versions of Docker cannot
+// load an OCI layout.
+func describeForDocker(image v1.Image, name string) (tarball.Descriptor, error) {
+	manifest, err := image.Manifest()
+	if err != nil {
+		return tarball.Descriptor{}, err
+	}
+	const blobs = "blobs/sha256/"
+	d := tarball.Descriptor{Config: blobs + manifest.Config.Digest.Hex, RepoTags: []string{name}}
+	for _, layer := range manifest.Layers {
+		d.Layers = append(d.Layers, blobs+layer.Digest.Hex)
+	}
+	return d, nil
+}
+
 func (r *release) createImage(t target) (v1.Image, error) {
 	launcher, err := r.buildLauncher(t.arch)
+	if err != nil {
+		return nil, err
+	}
+	entrypoint, err := r.buildExecutable("sotto-entrypoint", t.arch)
 	if err != nil {
 		return nil, err
 	}
@@ -83,6 +118,7 @@ func (r *release) createImage(t target) (v1.Image, error) {
 		entry{path: "var/lib/sotto", mode: fs.ModeDir | 0o700, owner: imageUser},
 		entry{path: "usr/bin/" + t.program, mode: 0o755, content: t.binary},
 		launcher,
+		entrypoint,
 		newFile("usr/share/THIRD-PARTY-LICENSES", t.licenses),
 		newFile("etc/passwd", fmt.Appendf(nil, "root:x:0:0::/:\nsotto:x:%d:%[1]d::/var/lib/sotto:\n", imageUser)),
 		newFile("etc/group", fmt.Appendf(nil, "root:x:0:\nsotto:x:%d:\n", imageUser)),
@@ -104,7 +140,7 @@ func (r *release) createImage(t target) (v1.Image, error) {
 	image, err := mutate.ConfigFile(base, &v1.ConfigFile{
 		OS: "linux", Architecture: t.arch, Created: v1.Time{Time: r.time}, RootFS: v1.RootFS{Type: "layers"},
 		Config: v1.Config{
-			User: fmt.Sprintf("%d:%[1]d", imageUser), Entrypoint: []string{"/usr/bin/" + t.program}, Cmd: []string{"serve"},
+			User: fmt.Sprintf("%d:%[1]d", imageUser), Entrypoint: []string{"/" + entrypoint.path}, Cmd: []string{"serve"},
 			Env:          []string{"PATH=/usr/bin", "container=oci", "XDG_STATE_HOME=/var/lib"}, // the data directory is /var/lib/sotto
 			Volumes:      map[string]struct{}{"/var/lib/sotto": {}},
 			ExposedPorts: ports,
@@ -124,16 +160,22 @@ func (r *release) createImage(t target) (v1.Image, error) {
 // buildLauncher returns sotto-with-ebpf with its file capabilities. They are permitted but not effective,
 // so that it also starts in a container that lacks them, and can say so.
 func (r *release) buildLauncher(arch string) (entry, error) {
-	path, err := r.compile("sotto-with-ebpf", "linux", arch)
+	const revision2, netBind, netAdmin, sysAdmin, perfmon, bpf = 2 << 24, 1 << 10, 1 << 12, 1 << 21, 1 << 38, 1 << 39
+	var attribute []byte // struct vfs_cap_data of linux/capability.h
+	for _, word := range []uint32{revision2, netBind | netAdmin | sysAdmin, 0, (perfmon | bpf) >> 32, 0} {
+		attribute = binary.LittleEndian.AppendUint32(attribute, word)
+	}
+	e, err := r.buildExecutable("sotto-with-ebpf", arch)
+	e.records = map[string]string{"SCHILY.xattr.security.capability": string(attribute)}
+	return e, err
+}
+
+func (r *release) buildExecutable(command, arch string) (entry, error) {
+	path, err := r.compile(command, "linux", arch)
 	if err != nil {
 		return entry{}, err
 	}
-	const revision2, netAdmin, perfmon, bpf = 2 << 24, 1 << 12, 1 << 38, 1 << 39
-	var attribute []byte // struct vfs_cap_data of linux/capability.h
-	for _, word := range []uint32{revision2, netAdmin, 0, (perfmon | bpf) >> 32, 0} {
-		attribute = binary.LittleEndian.AppendUint32(attribute, word)
-	}
-	e := entry{path: "usr/bin/sotto-with-ebpf", mode: 0o755, records: map[string]string{"SCHILY.xattr.security.capability": string(attribute)}}
+	e := entry{path: "usr/bin/" + command, mode: 0o755}
 	e.content, err = os.ReadFile(path)
 	return e, err
 }

@@ -7,8 +7,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"text/tabwriter"
 
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
@@ -86,7 +88,11 @@ func (c *Client) ConnectAdmin() (*apiclient.Client, error) {
 	if running, ok := dirlock.ReadInstance(dir); ok {
 		base = running.Admin
 	}
-	return apiclient.Admin(cmp.Or(c.URL, base), cmp.Or(c.Token, datadir.AdminToken(dir)), cmp.Or(c.CA, tlscert.CertFile(datadir.Admin(dir))))
+	client, err := apiclient.Admin(cmp.Or(c.URL, base), cmp.Or(c.Token, datadir.AdminToken(dir)), cmp.Or(c.CA, tlscert.CertFile(datadir.Admin(dir))))
+	if c.Edition == edition.TURN && errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w; the relay has an admin interface only as `sotto-turn serve --admin`", err)
+	}
+	return client, err
 }
 
 // Location selects the configuration and the data directory.

@@ -79,6 +79,10 @@ func ExplainLowPort(err error) error {
 	if !errors.Is(err, syscall.EACCES) || !strings.Contains(err.Error(), "bind") || errors.As(err, &op) && strings.HasPrefix(op.Net, "unix") {
 		return err
 	}
+	if os.Getenv("container") == "oci" { // the image sets it
+		return fmt.Errorf("%w; ports below 1024 need CAP_NET_BIND_SERVICE: run the container with --cap-add NET_BIND_SERVICE, "+
+			"the image's entry point and without no-new-privileges, or choose a port from 1024", err)
+	}
 	executable, _ := os.Executable() // only for the message
 	return fmt.Errorf("%w; ports below 1024 need CAP_NET_BIND_SERVICE: set AmbientCapabilities=CAP_NET_BIND_SERVICE in the systemd unit, "+
 		"run `sudo setcap cap_net_bind_service=+ep %s`, or choose a port from 1024", err, executable)

@@ -23,6 +23,7 @@ adminAddress: 127.0.0.1   # 0.0.0.0 lets Prometheus scrape; restrict it with ser
 publicAddress: ""
 
 kernelForwarding: true   # relay with eBPF; adds BPF, NET_ADMIN and PERFMON
+                         # before Linux 6.6, also set config.turn.engine to tcx
 
 # Further keys of the configuration file by table, such as {turn: {allow_peers: [10.1.0.0/16]}}.
 config:

@@ -84,6 +84,10 @@ func Lock(dir string) (*DirLock, error) {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
 	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR|unix.O_NOFOLLOW, 0o600)
+	if errors.Is(err, os.ErrPermission) {
+		return nil, fmt.Errorf("data directory: %w; this process runs as user %d, so run it as the directory's owner, "+
+			"or give that user the directory (chown -R %[2]d:%d)", err, os.Geteuid(), os.Getegid())
+	}
 	if err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}

@@ -36,6 +36,7 @@ const (
 	E2EE        Name = "e2ee"        // end-to-end encrypted meetings
 	Identity    Name = "identity"    // single sign-on, directories, second factors, OAuth
 	Integration Name = "integration" // vendors' products, the SDK as a package, large spaces
+	Kernels     Name = "kernels"     // Debian 12's kernels, Docker and Podman, in QEMU
 	Keys        Name = "keys"        // key service, secure channel, accounts
 	Media       Name = "media"       // SFU, Go client, recording
 	Messaging   Name = "messaging"   // spaces, files, search, compliance

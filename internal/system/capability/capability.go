@@ -73,6 +73,11 @@ func Limit(active, reserved Set, log *slog.Logger) {
 // CanSwitchUser reports whether the set lets a process start another as a different user.
 func (s Set) CanSwitchUser() bool { return s&(setuid|setgid) == setuid|setgid }
 
+// CanForwardInKernel reports whether the set has [KernelForwarding], or SYS_ADMIN for BPF and PERFMON.
+func (s Set) CanForwardInKernel() bool {
+	return s&KernelForwarding == KernelForwarding || s&(sysAdmin|netAdmin) == sysAdmin|netAdmin
+}
+
 // ExceedsLimit reports whether a process has capabilities that no server keeps after [Limit].
 func ExceedsLimit(effective, permitted Set) bool {
 	const active = LowPorts | Network | Files | LockedMemory | Users | Updates | bpf | sysAdmin

@@ -27,6 +27,9 @@ func readState() state {
 	}
 }
 
+// ReadPermitted returns the capabilities that this process may use.
+func ReadPermitted() Set { return readState().permitted }
+
 // writeState changes every thread. Later threads inherit from these.
 func writeState(s state) error {
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
@@ -82,7 +85,7 @@ func ExplainEBPFError(err error) error {
 	if !errors.Is(err, os.ErrPermission) {
 		return err
 	}
-	if own := readState().effective; own&KernelForwarding != KernelForwarding && own&(sysAdmin|netAdmin) != sysAdmin|netAdmin {
+	if !readState().effective.CanForwardInKernel() {
 		return errors.New("this process is not permitted to use eBPF; " + KernelForwardingRemedy)
 	}
 	// The kernel itself answers an unknown command with EINVAL.

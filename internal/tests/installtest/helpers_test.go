@@ -43,7 +43,7 @@ func TestMain(m *testing.M) {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
-	} else if !testing.Short() && (suite.Selected(suite.Operations) || suite.Selected(suite.Drill)) && netns.Possible() == nil {
+	} else if !testing.Short() && (suite.Selected(suite.Operations) || suite.Selected(suite.Drill) || suite.Selected(suite.Kernels)) && netns.Possible() == nil {
 		if err := buildAndRunInNamespace(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)

@@ -23,7 +23,7 @@ import (
 // the page says why none can (C18).
 func TestManualCommandsAreRun(t *testing.T) {
 	markers := listMarkers(t)
-	for _, page := range []string{"start/meetings.md", "start/cluster.md", "start/relay.md", "start/organization.md", "operate/install.md", "operate/backup.md", "reference/backups.md", "reference/installation.md", "reference/cluster.md", "operate/storage.md", "operate/cluster.md", "operate/upgrading.md", "operate/turn.md"} {
+	for _, page := range []string{"start/meetings.md", "start/cluster.md", "start/relay.md", "start/organization.md", "operate/install.md", "operate/backup.md", "reference/backups.md", "reference/installation.md", "reference/cluster.md", "operate/storage.md", "operate/cluster.md", "operate/upgrading.md", "operate/turn.md", "operate/containers.md"} {
 		for _, problem := range findUntestedBlocks(string(must.Get(os.ReadFile(filepath.Join(checkout, "docs", page)))(t)), markers[page]) {
 			t.Errorf("docs/%s: %s", page, problem)
 		}
