@@ -55,6 +55,7 @@ func (p *plan) offerImport(ctx context.Context) ([]byte, error) {
 	if len(ignored) > 0 {
 		p.report("", "%s: %s: %s: only the file is imported", coturnUnit, strings.Join(ignored, ", "), coturn.NotCarriedOver)
 	}
+	p.reportImportedEngine()
 	if p.Coturn == "" && (p.Confirm == nil || !p.Confirm("Import this configuration and stop coturn, which interrupts its calls?")) {
 		return nil, errors.New("nothing was changed; pass --coturn=import to take over from coturn, or " + alternative)
 	}

@@ -1,6 +1,7 @@
 package relaysetup
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"io"
@@ -19,15 +20,26 @@ import (
 
 var engineMetric = lazyregexp.New(`(?m)^sotto_turn_engine\{engine="([^"]+)"`)
 
-// selectEngine gives a new installation the kernel engine where "auto" does not select it. An existing
-// one may rely on the host's firewall, so it stays as it is.
+// selectEngine gives a new configuration the kernel engine where "auto" does not select it. An existing
+// or imported one may rely on the host's firewall, so it stays as it is.
 func (p *plan) selectEngine(context.Context) error {
 	cfg := p.relay
 	cfg.TURN.Engine = config.EngineTCX
-	if p.previous == nil && p.file.Get("turn.engine") == nil && tc.NeedsClsact() && p.CanStartEngine(cfg) {
+	if p.isNew && p.file.Get("turn.engine") == nil && tc.NeedsClsact() && p.CanStartEngine(cfg) {
 		p.setValue("turn.engine", config.EngineTCX)
 	}
 	return nil
+}
+
+// reportImportedEngine says whether the firewall rules that have restricted coturn will still apply.
+func (p *plan) reportImportedEngine() {
+	switch engine := cmp.Or(p.Set["turn.engine"], config.EngineAuto); {
+	case engine == config.EngineBatch || engine == config.EngineOff:
+	case engine == config.EngineAuto && tc.NeedsClsact():
+		p.report("", "the relay will forward in user space; --set turn.engine=tcx is faster, but bypasses this machine's firewall")
+	default:
+		p.report("", "packets that the kernel relays will bypass this machine's firewall; --set turn.engine=batch prevents that")
+	}
 }
 
 // describeEngine asks the running relay, whose privileges differ from those of this process.
