@@ -255,7 +255,8 @@ func (s roomSync) EndRevokedSessions(ctx context.Context) {
 	for _, r := range rooms {
 		sweeps.Go(func() {
 			r.admission.owner.enforce(ctx)
-			// Rooms are merged one at a time, and a join must wait only for that of its own room.
+			// Rooms are merged one at a time, and a join must wait only for that of its own room. The copy
+			// calls ApplyRooms after each merge.
 			if !s.svc.cfg.getRoomCopy().HasChanges(r.id) {
 				_ = r.admission.merge.refresh(ctx) // each join repeats it
 			}

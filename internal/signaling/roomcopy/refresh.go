@@ -1,6 +1,7 @@
 package roomcopy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -107,9 +108,26 @@ func (c *Copy) refreshActive(ctx context.Context) error {
 	if synced && len(rooms) == 0 {
 		return nil
 	}
-	if err := c.mergeChanges(ctx, changed); err != nil {
+	err := c.mergeChanges(ctx, changed)
+	if isInterrupted(ctx, err) {
 		return err
 	}
+	if failure := c.refreshRooms(ctx, rooms); failure != nil {
+		return failure
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.synced = true
+	return err
+}
+
+// isInterrupted reports whether other rooms would fail too.
+func isInterrupted(ctx context.Context, err error) bool {
+	return err != nil && ctx.Err() != nil || errors.Is(err, store.ErrUnavailable)
+}
+
+// refreshRooms reads rooms, and passes them to their meetings.
+func (c *Copy) refreshRooms(ctx context.Context, rooms []string) error {
 	began := time.Now()
 	current, err := c.cfg.Database.ReadRooms(ctx, rooms)
 	if err != nil {
@@ -118,7 +136,6 @@ func (c *Copy) refreshActive(ctx context.Context) error {
 	defer c.cfg.Database.ApplyRooms(ctx, current.Rooms)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.synced = true
 	for room, r := range current.Rooms {
 		if e := c.entries[room]; e != nil && !e.isChanged() && e.ReadAtMs <= began.UnixMilli() { // or a merge has overtaken the read
 			e.Base, e.Record, e.Members, e.Version, e.ReadAtMs = r, r, current.Spaces[r.Space], began.UnixMicro(), began.UnixMilli()
@@ -127,17 +144,23 @@ func (c *Copy) refreshActive(ctx context.Context) error {
 	return nil
 }
 
-func (c *Copy) mergeChanges(ctx context.Context, changed []Entry) error {
+// mergeChanges gives each running meeting the other side's rules as soon as its own room is merged.
+func (c *Copy) mergeChanges(ctx context.Context, changed []Entry) (failure error) {
 	slices.SortFunc(changed, func(a, b Entry) int { return b.activeAt.Compare(a.activeAt) })
-	for i, e := range changed {
-		if err := c.mergeEntry(ctx, e.Room); err != nil {
-			return err
+	merged := false
+	for _, e := range changed {
+		err := c.mergeEntry(ctx, e.Room)
+		if merged = merged || err == nil; err == nil && c.cfg.HasMeeting(e.Room) {
+			err = c.refreshRooms(ctx, []string{e.Room})
 		}
-		if i == 0 {
-			defer c.saveChanges()
+		if failure = cmp.Or(err, failure); isInterrupted(ctx, err) {
+			break
 		}
 	}
-	return nil
+	if merged {
+		c.saveChanges()
+	}
+	return failure
 }
 
 // HasChanges reports whether the site has changed or used a room during a cut, and the database lacks that.
