@@ -42,6 +42,19 @@ func (c *configuration) openPassfiles(sealKey []byte) {
 	}
 }
 
+// reportPassfiles names the recovery copies that a restore cannot open.
+func (r *restorer) reportPassfiles(c configuration, sealKey []byte) {
+	if len(c.SealedFiles) > 0 && len(sealKey) == 0 {
+		fmt.Fprintln(r.out, "note: the passfiles in the backup were not checked, because that needs the seal key")
+		return
+	}
+	c.Omitted = nil
+	c.openPassfiles(sealKey)
+	for _, file := range c.Omitted {
+		r.reportDefect("the seal key does not open the backup's copy of %q; `sotto setup seal-key protect` corrects that for later backups", file)
+	}
+}
+
 // installCredential restores a passfile of the systemd units as a credential, and reports whether it has
 // dealt with the file. Protecting the services' keys then adds the recovery copy.
 func (f savedFile) installCredential(name string, force bool, out io.Writer) (done bool, _ error) {

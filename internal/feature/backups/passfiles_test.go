@@ -4,6 +4,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/control/servicesecrets"
@@ -20,6 +21,11 @@ func TestPassfileIsBackedUpWithoutTheTPM(t *testing.T) {
 	for sealKey, want := range map[string]string{"seal key\n": "password", "another": "", "": ""} {
 		c := configuration{Path: dir + "/sotto.toml", Files: map[string]savedFile{}, SealedFiles: map[string]savedFile{}}
 		c.addPassfile(f)
+		var report strings.Builder
+		r := restorer{out: &report}
+		if r.reportPassfiles(c, []byte(sealKey)); (r.defects == 1) != (sealKey == "another") || (report.Len() == 0) != (want != "") {
+			t.Errorf("with %q: the verification finds %d defects: %s", sealKey, r.defects, &report)
+		}
 		c.openPassfiles([]byte(sealKey))
 		if got := string(c.Files["kms.pgpass"].Content); got != want || (len(c.Omitted) == 1) != (want == "") {
 			t.Errorf("with %q: got %q, and omitted %q", sealKey, got, c.Omitted)

@@ -143,6 +143,7 @@ func (r *restorer) reportConfiguration(carrier *restoreJob) {
 		fmt.Fprintln(r.out, "note: the set has no configuration file")
 	default:
 		printOmitted(c.Omitted, r.out)
+		r.reportPassfiles(*c, carrier.sealKey)
 	}
 }
 
