@@ -44,8 +44,18 @@ type Commands struct {
 
 type cluster struct {
 	URL            string            `arg:"" optional:"" help:"URL of an administrator of your own PostgreSQL, such as postgres://admin@db1,db2/postgres?sslmode=verify-full. The password comes from PGPASSWORD, ~/.pgpass or a prompt. Without it, three nodes run PostgreSQL, Patroni and etcd."`
-	VirtualAddress netip.Addr        `help:"Spare IPv4 or IPv6 address in the nodes' subnet, which keepalived keeps on a node that is ready. Without it, the cluster needs a load balancer." placeholder:"ADDRESS"`
+	VirtualAddress hostAddress       `help:"Spare IPv4 or IPv6 address in the nodes' subnet, which keepalived keeps on a node that is ready. Without it, the cluster needs a load balancer." placeholder:"ADDRESS"`
 	Set            map[string]string `mapsep:"none" help:"Configuration key, such as cluster.advertise=10.0.0.1. Repeat it for several." placeholder:"KEY=VALUE"`
+}
+
+type hostAddress netip.Addr
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (a *hostAddress) UnmarshalText(text []byte) error {
+	if (*netip.Addr)(a).UnmarshalText(text) != nil {
+		return fmt.Errorf("%q: want an IP address such as 203.0.113.10, without a prefix length or a port", text)
+	}
+	return nil
 }
 
 // Run creates the cluster.
@@ -54,7 +64,7 @@ func (c cluster) Run(env cli.Environment, p Program) error {
 	defer stop()
 	return p.Node.CreateCluster(ctx, provision.ClusterConfig{
 		Database:       provision.ServerConfig{URL: c.URL, Prefix: "sotto", AskPassword: NewPasswordPrompt(env)},
-		VirtualAddress: c.VirtualAddress, Overrides: c.Set,
+		VirtualAddress: netip.Addr(c.VirtualAddress), Overrides: c.Set,
 		Migrate: func(l provision.Layout) error { return p.Migrate(ctx, l) },
 	})
 }

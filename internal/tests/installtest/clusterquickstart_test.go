@@ -110,6 +110,8 @@ func (c *edgeCluster) createFirstNode(t *testing.T, block string) (room string) 
 	m.expectRefusal(occupyPort(3478, cluster), "another program uses TCP port 3478")
 	m.expectRefusal(occupyPort(8445, cluster), "--set cluster.listen")
 	m.expectRefusal(withAddress+"198.18.7.1", "in a subnet of this machine")
+	m.expectRefusal(withAddress+virtualAddress+"/24", "without a prefix length")
+	m.expectRefusal("sotto-edge setup cluster --set cluster.advertise=127.0.0.1", "loopback address")
 	m.expectRefusal(withAddress+m.address, "own address")
 	m.expectRefusal(withAddress+c.nodes[1].address, "another machine has")
 	m.expectRefusal(withAddress+virtualAddress+" --set cluster.advertise=198.18.1.77", "not an address of this machine")
@@ -353,6 +355,11 @@ func (c *edgeCluster) replaceFirstNode(t *testing.T, install string) {
 	// So is one whose clone was interrupted.
 	standby.run("systemctl stop sotto-patroni; cd /var/lib/sotto-postgres/data; mv backup_label{.old,}; rm global/pg_control; systemctl start sotto-patroni")
 	standby.await(psql+"'SELECT status FROM pg_stat_wal_receiver'", "streaming")
+	awaitRedundancy(m)
+
+	// Setup replaces damaged data.
+	standby.run("systemctl stop sotto-patroni; echo damaged > /var/lib/sotto-postgres/data/global/pg_control")
+	must.Succeed(t, contains(standby.run("sotto-edge setup cluster; cat /var/lib/sotto-postgres/data.discarded/global/pg_control"), "copies the primary again", "damaged"))
 	awaitRedundancy(m)
 
 	// A fourth node only uses the database.

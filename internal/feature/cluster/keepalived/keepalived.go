@@ -44,17 +44,25 @@ func Check(addr netip.Addr) error {
 	if !addr.IsGlobalUnicast() || addr.Zone() != "" {
 		return fmt.Errorf("the virtual address %s is no unicast address: give an IPv4 or IPv6 address that is not link-local", addr)
 	}
+	if hostaddr.CheckNotBroadcast(addr) != nil {
+		return fmt.Errorf("%s is the broadcast address of its subnet: the virtual address must be a spare host address", addr)
+	}
+	_, err := findInterface(addr)
+	return err
+}
+
+// CheckPackages returns an error if there is a virtual address, and this machine lacks the programs for it.
+func CheckPackages(addr netip.Addr) error {
 	var missing []string
 	for _, program := range []string{"/usr/sbin/keepalived", "/usr/bin/curl"} {
 		if _, err := os.Stat(program); err != nil {
 			missing = append(missing, filepath.Base(program))
 		}
 	}
-	if len(missing) > 0 {
+	if addr.IsValid() && len(missing) > 0 {
 		return fmt.Errorf("a virtual address needs packages that are missing: run `apt install %s`", strings.Join(missing, " "))
 	}
-	_, err := findInterface(addr)
-	return errors.Join(err, hostaddr.CheckNotBroadcast(addr))
+	return nil
 }
 
 // findInterface returns the name of the interface whose subnet has the address.

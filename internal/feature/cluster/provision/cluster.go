@@ -105,7 +105,7 @@ func (n Node) planCluster(ctx context.Context, cfg ClusterConfig) (_ *clusterPla
 	if _, err := n.loadStaged(p.doc, nil); err != nil {
 		return nil, err
 	}
-	return p, p.planDatabase(ctx, l)
+	return p, errors.Join(p.planDatabase(ctx, l), keepalived.CheckPackages(p.Virtual))
 }
 
 var errNoServer = errors.New("this machine has no server yet: set one up with `sotto setup` first, or join a cluster with `sotto setup join`")

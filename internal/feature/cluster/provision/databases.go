@@ -100,7 +100,10 @@ func (n Node) createDatabase(ctx context.Context, l Layout, s *Server, service, 
 	prefix := fmt.Sprintf("*:*:%s:%[1]s:", s.FormatName(service))
 	password, ok := strings.CutPrefix(strings.TrimSpace(string(saved.Content)), prefix)
 	if err == nil && !ok {
-		return fmt.Errorf("%s does not start with %s: move it away", passfile, prefix)
+		if secretfile.IsCredential(passfile) {
+			passfile = secretfile.LocateFileCredential(passfile).File
+		}
+		return fmt.Errorf("the content of %s does not start with %s: move it away", passfile, prefix)
 	}
 	return s.CreateDatabase(ctx, service, password, func(password string) error {
 		return l.installFile(newPrivateFile(passfile, l.findUser(service), prefix+password+"\n"), n.Out)

@@ -114,10 +114,11 @@ func (n Node) planMachine(ctx context.Context, l Layout, doc *tomledit.Document,
 			return nil, err
 		}
 	}
-	if p.Database == nil {
-		return p, nil
+	var err error
+	if p.Database != nil {
+		err = p.machine.CheckJoin(ctx, *p.Database, p.Removed)
 	}
-	return p, p.machine.CheckJoin(ctx, *p.Database, p.Removed)
+	return p, errors.Join(err, keepalived.CheckPackages(p.Virtual))
 }
 
 // parseConfig returns the inviting node's configuration, whose syntax Join has checked.
@@ -137,6 +138,9 @@ func (p *machinePlan) planNetwork(ctx context.Context, l Layout, doc *tomledit.D
 		p.machine.Addr, _, err = l.readRoster()
 	} else {
 		p.machine.Addr, err = pinAddress(ctx, l.Config.Cluster, doc, inviter)
+		if p.machine.Addr.IsLoopback() {
+			return fmt.Errorf("other nodes cannot reach the loopback address %s: pass another with --set cluster.advertise=ADDRESS", p.machine.Addr)
+		}
 	}
 	if err != nil || !p.Virtual.IsValid() {
 		return err

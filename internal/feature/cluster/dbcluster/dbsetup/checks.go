@@ -145,11 +145,12 @@ func listMissingPackages(ctx context.Context, version int) (missing []string) {
 	}
 	if !exists(patroniProgram) {
 		missing = append(missing, "patroni")
-	} else if exec.CommandContext(ctx, "/usr/bin/python3", "-c", "import etcd").Run() != nil { // the package accepts other clients
-		missing = append(missing, "python3-etcd")
 	}
 	if !exists(etcdProgram) {
 		missing = append(missing, "etcd-server")
+	}
+	if exec.CommandContext(ctx, "/usr/bin/python3", "-c", "import etcd").Run() != nil { // Patroni's package accepts other clients
+		missing = append(missing, "python3-etcd")
 	}
 	return missing
 }
