@@ -67,6 +67,8 @@ func testPackagedMedia(g guest, clsact bool) {
 	g.expectFilters(clsact, 5)
 	g.run("ip link delete late; sotto-edge ctl node upgrade")
 	g.expectFilters(clsact, 3)
+	// The old process drops its capabilities once it supervises the new one, and can pass a stop on.
+	g.await("cat /proc/$(systemctl show -P MainPID sotto-edge)/status", "CapPrm:\t0000000000000000")
 	g.run("systemctl stop sotto-edge")
 	g.expectFilters(clsact, 0)
 }
