@@ -125,7 +125,7 @@ func prepareChart(t *testing.T, values string) *chartRun {
 	r.objects = renderChart(t, hostName+":8443", "tls: {secretName: meet, privateCA: true}\n"+values)
 	r.files = map[string]map[string]string{"meet": createTLSSecret(t), "sotto-streaming": {}, "sotto-captions": {}, "sotto-content": {"token": rand.Text()}, "sotto-recorder": {"token": rand.Text()}}
 	r.database = startManagedDatabase(t)
-	binary, secrets := r.image.root+r.image.Config.Entrypoint[0], filepath.Join(t.TempDir(), "secrets")
+	binary, secrets := r.image.root+"/usr/bin/sotto", filepath.Join(t.TempDir(), "secrets")
 	run(t, binary, "kube", "secrets", secrets, "-domain", domain)
 	for range 2 {
 		run(t, binary, "kube", "databases", secrets, "postgres://admin:"+adminPassword+"@"+bridgeAddress+"/postgres?sslmode=verify-full&sslrootcert="+r.database.Dir+"/tls.crt")
