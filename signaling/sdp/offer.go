@@ -20,6 +20,9 @@ import (
 
 // WriteOffer returns the text of an offer. All values come from this server; none may hold a line end.
 func WriteOffer(o sfu.Offer) string {
+	// Firefox checks the first candidate at once, and a nomination cancels for good the pairs that it has
+	// not checked yet. So the standbys, which have the higher priorities, must precede the owner.
+	o.ICE.Candidates = slices.SortedStableFunc(slices.Values(o.ICE.Candidates), func(a, b sfu.Candidate) int { return cmp.Compare(b.Priority, a.Priority) })
 	w := writer{setup: "actpass"}
 	return w.write(&o, nil)
 }

@@ -38,6 +38,27 @@ test('an encrypted meeting of Chromium, Firefox and a Go client survives two kil
   cluster.passed = true
 })
 
+test('Firefox has a working pair with every standby after each ICE restart', { skip: unless('cluster'), timeout }, async (t) => {
+  const cluster = await startCluster(t)
+  const ben = await joinBrowser(ff, cluster, await cluster.call('open'), 'Ben', 784)
+  const listPairs = () => ben.do(async () => {
+    const stats = await window.sotto.pc.getStats()
+    return [...stats.values()].filter((s) => s.type === 'candidate-pair' && s.state === 'succeeded')
+      .map((s) => ({ port: stats.get(s.localCandidateId).port, node: stats.get(s.remoteCandidateId).address }))
+  })
+  const oldPorts = new Set()
+  for (let restarts = 0; restarts < 10; restarts++) {
+    const pairs = await until(`Firefox reaches three nodes after ${restarts} restarts`, async () => {
+      const fresh = (await listPairs()).filter((pair) => !oldPorts.has(pair.port))
+      return new Set(fresh.map((pair) => pair.node)).size === 3 && fresh
+    })
+    for (const pair of pairs) oldPorts.add(pair.port)
+    await pause(1000)
+    await ben.do(() => window.sotto.restart())
+  }
+  cluster.passed = true
+})
+
 test('with two nodes and the database on a third machine, Chromium keeps its meeting through a power loss', { skip: unless('cluster'), timeout }, async (t) => {
   const cluster = await startCluster(t, '', { pair: true })
   assert.equal(Object.keys(cluster.nodes).length, 2)
