@@ -243,7 +243,15 @@ func (b *Standby) resume(now int64) bool {
 
 // recordCheck notes the path of an authenticated check that a silent standby does not answer. The
 // standby checks that path itself once the owner has connected.
+//
+// An aggressive nomination gets a temporary error (RFC 8489 §6.3.4) instead of silence. aiortc cancels
+// its unanswered checks when it connects, and then never selects their pairs; a failed pair it checks again.
 func recordCheck(s *Session, a udp.Path, g *generation, msg *stun.Message, now int64) {
+	if s.role.peerOffers && msg.UseCandidate() {
+		b := stun.Append(s.mux.reserve(stunRoom)[:0], stun.BindingError, msg.Tx)
+		b.ErrorCode(stun.CodeServerError, "Server Error")
+		s.mux.commit(b.End(g.localKey, true), a)
+	}
 	i := s.takePath(a, g.number, now)
 	if i < 0 {
 		return

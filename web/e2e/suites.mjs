@@ -51,7 +51,7 @@ export const suites = {
     'unread.test.mjs',
     'workday.test.mjs',
   ],
-  cluster: ['caddy.test.mjs', 'cluster.test.mjs', 'edge.test.mjs', 'failover.test.mjs', 'sites.test.mjs', 'upgrade.test.mjs'],
+  cluster: ['caddy.test.mjs', 'cluster.test.mjs', 'edge.test.mjs', 'failover.test.mjs', 'sites.test.mjs', 'upgrade.test.mjs', 'whip-cluster.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
   compat: ['compat.test.mjs'],
   console: [
@@ -138,7 +138,7 @@ export const exclusive = [
   'cluster.test.mjs', 'edge.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs', 'handover.test.mjs', 'captions-cluster.test.mjs', 'dialpad-cluster.test.mjs',
   'codecs.test.mjs', 'svc.test.mjs', 'effects.test.mjs', 'engines.test.mjs', 'poornetwork.test.mjs', 'speaker.test.mjs', 'oldbrowsers.test.mjs', 'oldfirefox.test.mjs',
   'encoders.test.mjs', 'together.test.mjs', 'video.test.mjs', 'roomsystem.test.mjs', 'assistant.test.mjs', 'dtx.test.mjs', 'sites.test.mjs',
-  'recording.test.mjs', 'streaming.test.mjs',
+  'recording.test.mjs', 'streaming.test.mjs', 'whip-cluster.test.mjs',
 ]
 
 /** The files in which `chromium()` starts the full browser instead of the headless shell, for its passkeys, policies, codecs and the like. */
