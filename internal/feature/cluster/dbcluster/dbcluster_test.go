@@ -62,14 +62,15 @@ func TestObserverSkipsLostHost(t *testing.T) {
 		return json.Unmarshal([]byte(pages[path]), out)
 	}}
 	etcd := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = io.WriteString(w, "#\netcd_server_has_leader 1\netcd_server_is_learner 0\n")
+		_, _ = io.WriteString(w, "#\netcd_server_has_leader 1\netcd_server_is_learner 0\n"+
+			"etcd_network_active_peers{Remote=\"a\"} 0\netcd_network_active_peers{Remote=\"c\"} 1\n")
 	}))
 	must.Succeed(t, etcd.Listener.Close(), WriteHosts(o.hostsFile, hosts[:3]))
 	etcd.Listener = must.Get(net.Listen("unix", o.etcdSocket))(t)
 	etcd.Start()
 	defer etcd.Close()
 
-	want := Health{Votes: true, Servers: []Server{{Addr: hosts[1], Primary: true}, {Addr: hosts[2], Streaming: true, Synchronous: true}, {Addr: hosts[3], Cloning: true}}}
+	want := Health{Votes: true, Peers: 1, Servers: []Server{{Addr: hosts[1], Primary: true}, {Addr: hosts[2], Streaming: true, Synchronous: true}, {Addr: hosts[3], Cloning: true}}}
 	if got := must.Get(o.ReadHealth(t.Context()))(t); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

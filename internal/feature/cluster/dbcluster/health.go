@@ -6,8 +6,11 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"sync"
 
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/net/egress"
+	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 )
 
 // Health is the state of the built-in database, as one node sees it.
@@ -17,6 +20,7 @@ type Health struct {
 	Paused  bool // an operator has turned automatic failover off
 	// Votes reports whether this machine has a member of etcd that votes and belongs to a quorum.
 	Votes bool
+	Peers int // other members to which that member is connected
 }
 
 // Server is one instance of PostgreSQL.
@@ -61,7 +65,7 @@ type primaryStatus struct {
 
 // ReadHealth fails if no instance of Patroni answers, which is also the case while etcd has no quorum.
 func (o *Observer) ReadHealth(ctx context.Context) (Health, error) {
-	h := Health{Votes: o.checkVote(ctx)}
+	h := o.readEtcd(ctx)
 	t, err := o.fetchTopology(ctx)
 	if err != nil {
 		return h, err
@@ -81,12 +85,34 @@ func (o *Observer) ReadHealth(ctx context.Context) (Health, error) {
 	return h, nil
 }
 
-func (o *Observer) checkVote(ctx context.Context) bool {
+// ListUnreachable returns the known servers whose PostgreSQL accepts no connection from this machine. A standby
+// connects to the primary, so it streams even behind a firewall that would make it useless after a promotion.
+func (o *Observer) ListUnreachable(ctx context.Context) []netip.Addr {
+	hosts, _ := pgconfig.ReadBuiltinHosts(o.hostsFile) // ReadHealth reports a failure
+	var dialing sync.WaitGroup
+	for i, host := range hosts {
+		dialing.Go(func() {
+			if conn, err := new(net.Dialer).DialContext(ctx, "tcp", netip.AddrPortFrom(host, PostgresPort).String()); err == nil {
+				_ = conn.Close() // nothing was sent
+				hosts[i] = netip.Addr{}
+			}
+		})
+	}
+	dialing.Wait()
+	return slices.DeleteFunc(hosts, func(host netip.Addr) bool { return !host.IsValid() })
+}
+
+var activePeer = lazyregexp.New(`(?m)^etcd_network_active_peers\{.*\} [1-9]`)
+
+func (o *Observer) readEtcd(ctx context.Context) Health {
 	transport := egress.NewDirectTransport(nil)
 	transport.DisableKeepAlives = true
 	transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "unix", o.etcdSocket)
 	}
 	metrics, _ := fetchPage(ctx, transport, "http://etcd/metrics") // a member that is down has no vote
-	return bytes.Contains(metrics, []byte("\netcd_server_has_leader 1\n")) && bytes.Contains(metrics, []byte("\netcd_server_is_learner 0\n"))
+	return Health{
+		Peers: len(activePeer().FindAll(metrics, -1)),
+		Votes: bytes.Contains(metrics, []byte("\netcd_server_has_leader 1\n")) && bytes.Contains(metrics, []byte("\netcd_server_is_learner 0\n")),
+	}
 }

@@ -59,7 +59,9 @@ func (n Node) CreateCluster(ctx context.Context, cfg ClusterConfig) error {
 		}
 		defer server.Close(ctx)
 	}
-	if err := p.apply(ctx, server); err != nil {
+	if err := p.apply(ctx, server); err != nil && ctx.Err() != nil {
+		return fmt.Errorf("%w\nThe cluster's setup was interrupted. Run the command again to continue", err)
+	} else if err != nil {
 		return fmt.Errorf("%w\nThe cluster's setup is not finished. Fix the cause and run the command again to continue", err)
 	}
 	return nil

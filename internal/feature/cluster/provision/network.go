@@ -190,9 +190,12 @@ func (p *clusterPlan) printNextSteps(l Layout) {
 	}
 	name, ports := parseClusterName(l.Config), "TCP and UDP "+formatPort(l.Config.Cluster.Listen)
 	if p.Database != nil {
-		ports += fmt.Sprintf(", and TCP %d to %d,", dbcluster.PostgresPort, dbcluster.EtcdPeerPort)
+		ports += fmt.Sprintf(", TCP %d to %d", dbcluster.PostgresPort, dbcluster.EtcdPeerPort)
 	}
-	fmt.Fprintf(p.node.Out, "\nThis server is the first node. Next:\n\n1. Allow %s between the nodes. Then run this on two further machines:\n", ports)
+	if p.Virtual.IsValid() {
+		ports += ", VRRP (IP protocol 112)"
+	}
+	fmt.Fprintf(p.node.Out, "\nThis server is the first node. Next:\n\n1. Allow these between the nodes: %s.\n   Then run this on two further machines:\n", ports)
 	fmt.Fprintf(p.node.Out, "     ssh root@%s %s setup invite | %[2]s setup join\n", p.machine.Addr, p.node.Edition)
 	if p.Virtual.IsValid() {
 		record := "A"

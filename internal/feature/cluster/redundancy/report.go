@@ -72,6 +72,8 @@ type Report struct {
 	Obstacle string
 	// StartObstacle is a reason why no new meeting would start after the loss of a node's machine, or empty.
 	StartObstacle string
+	// VirtualAddress is valid while keepalived has assigned it to the node.
+	VirtualAddress netip.Addr
 
 	Services                 []Service
 	SinglePoints, Unobserved []admin.RedundancyFinding
@@ -98,6 +100,7 @@ func (r *Report) addStartObstacle(found string) { r.StartObstacle = cmp.Or(r.Sta
 func (r *Report) addReport(other Report) {
 	r.addStartObstacle(other.StartObstacle)
 	r.Obstacle = cmp.Or(r.Obstacle, other.Obstacle)
+	r.VirtualAddress = cmp.Or(r.VirtualAddress, other.VirtualAddress)
 	r.databaseDown = r.databaseDown || other.databaseDown
 	r.faults = append(r.faults, other.faults...)
 	r.Services = append(r.Services, other.Services...)
@@ -118,6 +121,7 @@ func mergeReports(nodes []node.Info, reports []Report) (all Report) {
 			}
 		}
 	}
+	all.checkVirtualAddresses(nodes, reports)
 	for _, s := range all.Services {
 		found := s.Name + " works on no machine"
 		if names := machines[s.key()]; len(names) > 1 {

@@ -68,7 +68,7 @@ func (m Machine) joinEtcd(ctx context.Context, etcd *etcdClient, removed []netip
 		case actionPromote:
 			err = promoteLearner(ctx, etcd, target)
 		case actionRemove:
-			if err = etcd.changeMember(ctx, action, target); err == nil {
+			if err = etcd.changeMember(ctx, action, target); err == nil && target.addr != m.Addr {
 				fmt.Fprintf(m.Out, "Removed the former server at %s from etcd.\n", target.addr)
 			}
 		}

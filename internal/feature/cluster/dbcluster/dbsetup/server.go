@@ -54,7 +54,7 @@ func (m Machine) Join(ctx context.Context, c Cluster, removed []netip.Addr) erro
 		return err
 	}
 	if action == actionSkip {
-		fmt.Fprintln(m.Out, "The database has its three servers on other nodes.")
+		fmt.Fprintln(m.Out, "The database has its three servers on other nodes. To replace a lost one, remove its node, and run `setup cluster` here.")
 		return nil
 	}
 	fmt.Fprintf(m.Out, "Starting etcd, Patroni and PostgreSQL %d at %s.\n", c.Version, m.Addr)
