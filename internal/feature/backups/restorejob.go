@@ -178,7 +178,7 @@ func (j *restoreJob) checkVacant(ctx context.Context) error {
 	if database := j.target.Store.Database; store.Remote(database) {
 		if err := dbmove.CheckEmpty(ctx, j.target.Store); errors.Is(err, dbmove.ErrNotEmpty) {
 			return fmt.Errorf("restore: %s: %w\nNo data was restored. To keep a database that was not lost, restore only the lost part: "+
-				"`sotto kms restore`, `sotto identity restore`, `sotto sip restore`, or `sotto restore` with the appliance's file in --from", j.target.kind().Title(), err)
+				"`sotto kms restore`, `sotto identity restore`, `sotto sip restore`, or `sotto restore` with the appliance's file in --from. To empty it, see %s", j.target.kind().Title(), err, recreateManual)
 		} else if err != nil {
 			return fmt.Errorf("restore: %s: %w\nNo data was restored. If PostgreSQL was lost too, `sotto setup databases URL` creates "+
 				"its roles and databases with the passwords of the configuration; then repeat this command", j.target.kind().Title(), err)

@@ -70,6 +70,9 @@ func TestClusterQuickStart(t *testing.T) {
 		m.run("systemctl disable --now etcd postgresql") // they only slow the test down
 	}
 
+	c.blockTraffic(t, status)
+	c.restoreBackup(t)
+
 	pair := c.joinInBrowser(t, kept)
 	for _, m := range c.nodes {
 		c.losePower(t, m, pair)
@@ -88,6 +91,44 @@ func TestClusterQuickStart(t *testing.T) {
 
 	c.replaceFirstNode(t, install)
 	must.Succeed(t, c.joinRoom(t.Context(), kept))
+}
+
+// blockTraffic checks that the status notices a firewall that only matters after a failover.
+func (c *edgeCluster) blockTraffic(t *testing.T, status string) {
+	iptables, pair := suite.RequireTool(t, "iptables"), c.nodes[1].address+","+c.nodes[2].address
+	changeRules := func(args string) {
+		for _, m := range c.nodes {
+			run(t, "nsenter", append([]string{"--net", "--target", m.pid, iptables}, strings.Fields(args)...)...)
+		}
+	}
+	for rule, finding := range map[string]string{
+		"-p tcp --dport 8454 -s " + pair + " -d " + pair: "is not connected to both other members",
+		"-p tcp --dport 8451 -d " + c.nodes[2].address:   "cannot reach the database server on node node3",
+		"-p 112": "both have the virtual address",
+	} {
+		changeRules("-A INPUT -j DROP " + rule)
+		c.nodes[1].await(status, "N+1 does not hold", finding)
+		changeRules("-F INPUT")
+	}
+	awaitRedundancy(c.nodes[1])
+}
+
+// restoreBackup restores one node's backup on another.
+func (c *edgeCluster) restoreBackup(t *testing.T) {
+	const restore = "cd /mnt/test; sotto-edge restore --from edge.age --passphrase-file passphrase.txt --force"
+	c.nodes[2].run("cd /mnt/test; echo a long passphrase > passphrase.txt; sotto-edge backup --output edge.age --passphrase-file passphrase.txt")
+	for _, m := range c.nodes {
+		m.run("systemctl stop sotto-edge")
+	}
+	c.nodes[1].expectFailure(restore, "#restoring-onto-postgresql")
+	c.nodes[slices.IndexFunc(c.nodes, (*clusterMachine).isPrimary)].run(readBlock(t, "reference/cluster.md", "DROP DATABASE"))
+	must.Succeed(t, contains(c.nodes[1].run(restore), "systemctl start sotto-edge"))
+	for _, m := range c.nodes {
+		m.run("systemctl start sotto-edge")
+	}
+	awaitRedundancy(c.nodes...)
+	c.awaitNewMeeting()
+	c.expectClosedRooms()
 }
 
 // createFirstNode returns a room that the single server has created.
