@@ -26,6 +26,9 @@ func NewBuiltinCheck(self node.ID, listNodes func() []node.Info) Check {
 		unreachable := make(chan []netip.Addr)
 		go func() { unreachable <- observer.ListUnreachable(ctx) }()
 		health, err := observer.ReadHealth(ctx)
+		if err == nil && !health.HasPrimary() {
+			err = ctx.Err() // only the primary knows which standbys work
+		}
 		found, remedy := findBuiltinWeakness(health, <-unreachable, self, listNodes())
 		if err != nil {
 			found, remedy = fmt.Sprintf("Patroni does not answer node %s, or etcd has no quorum", self), "start at least two of the database's three machines, and check the firewall between them"
@@ -51,6 +54,8 @@ func findBuiltinWeakness(h dbcluster.Health, unreachable []netip.Addr, self node
 		i := slices.IndexFunc(nodes, func(n node.Info) bool { return n.Link.Addr().Unmap() == s.Addr })
 		switch {
 		case i < 0: // a retired machine that is still on
+		case s.Cloning:
+			return fmt.Sprintf("the database server on node %s is copying the primary", nodes[i].ID), "if this lasts, see `journalctl -u sotto-patroni` there"
 		case !s.IsWorking():
 			return fmt.Sprintf("the database server on node %s is neither the primary nor a standby", nodes[i].ID), repairRemedy
 		default:

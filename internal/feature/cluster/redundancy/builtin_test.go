@@ -30,6 +30,7 @@ func TestBuiltinWeakness(t *testing.T) {
 		"asynchronous":       {"n0", func(h *dbcluster.Health) { h.Servers[1].Synchronous = false }, "no synchronous standby"},
 		"a firewall":         {"n0", func(h *dbcluster.Health) { h.Servers[2].Addr = address(3) }, "cannot reach the database server on node n3"},
 		"a cut within etcd":  {"n1", func(h *dbcluster.Health) { h.Peers = 1 }, "not connected"},
+		"a clone":            {"n0", func(h *dbcluster.Health) { h.Servers[2].Streaming, h.Servers[2].Cloning = false, true }, "is copying"},
 		"paused":             {"n0", func(h *dbcluster.Health) { h.Paused = true }, "paused"},
 	} {
 		h := dbcluster.Health{Votes: true, Peers: 2, Servers: []dbcluster.Server{

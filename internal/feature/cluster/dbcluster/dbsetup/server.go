@@ -65,7 +65,9 @@ func (m Machine) Join(ctx context.Context, c Cluster, removed []netip.Addr) erro
 	if err := m.startServers(ctx, c); err != nil {
 		return err
 	}
-	if hadData && m.awaitServer(ctx, catchUpTimeout) != nil {
+	if !hadData {
+		fmt.Fprintln(m.Out, "Copying the database, which can take minutes.")
+	} else if m.awaitServer(ctx, catchUpTimeout) != nil {
 		if err := m.discardStandby(ctx); err != nil {
 			return err
 		}

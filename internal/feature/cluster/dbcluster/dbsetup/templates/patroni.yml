@@ -32,7 +32,13 @@ postgresql:
   pgpass: /run/sotto-postgres/pgpass
   use_unix_socket: true
   use_unix_socket_repl: true
-  basebackup: [{checkpoint: fast}]
+  # Patroni's own method, but with a longer timeout: a copy fills the link and the disk, and no commit waits for it.
+  create_replica_methods: [copy]
+  copy:
+    command: >-
+      sh -c 'for arg; do case $arg in --connstring=*) primary=${arg#*=};; esac; done;
+      exec @BIN_DIR@/pg_basebackup --pgdata=/var/lib/sotto-postgres/data --checkpoint=fast
+      --dbname="$primary options=--wal_sender_timeout=120s"' copy
   authentication:
     superuser:
       username: postgres

@@ -218,6 +218,8 @@ const findings = [
   "test that writes resume after the loss of the primary's machine, and of the standby's (docs/operate/storage.md#database-failover)",
   "the DNS records of the cluster's name",
   'point them at the virtual address {address}',
+  'the database server on node {node} is copying the primary',
+  'if this lasts, see `journalctl -u sotto-patroni` there',
   'node {node} cannot reach the database server on node {other}',
   'etcd on node {node} is not connected to both other members',
   'check that all machines are running, and allow the TCP ports 8451 to 8454 between them',

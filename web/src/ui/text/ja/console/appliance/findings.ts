@@ -217,6 +217,8 @@ export default {
   "test that writes resume after the loss of the primary's machine, and of the standby's (docs/operate/storage.md#database-failover)": 'プライマリとスタンバイのどちらのマシンが停止しても、書き込みが再開することを確認してください（docs/operate/storage.md#database-failover）',
   "the DNS records of the cluster's name": 'クラスター名の DNS レコード',
   'point them at the virtual address {address}': '仮想アドレス {address} を指すように設定してください',
+  'the database server on node {node} is copying the primary': 'ノード {node} のデータベースサーバーは、プライマリのデータをコピーしています',
+  'if this lasts, see `journalctl -u sotto-patroni` there': 'この状態が続く場合は、そのノードで `journalctl -u sotto-patroni` を確認してください',
   'node {node} cannot reach the database server on node {other}': 'ノード {node} からノード {other} のデータベースサーバーに接続できません',
   'etcd on node {node} is not connected to both other members': 'ノード {node} の etcd が、ほかのメンバーの一部に接続できていません',
   'check that all machines are running, and allow the TCP ports 8451 to 8454 between them': 'すべてのマシンが動作していることを確認し、マシン間で TCP ポート 8451～8454 を許可してください',
