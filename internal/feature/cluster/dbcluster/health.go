@@ -85,14 +85,14 @@ func (o *Observer) ReadHealth(ctx context.Context) (Health, error) {
 	return h, nil
 }
 
-// ListUnreachable returns the known servers whose PostgreSQL accepts no connection from this machine. A standby
+// ListUnreachable returns the known servers whose port accepts no connection from this machine. A standby
 // connects to the primary, so it streams even behind a firewall that would make it useless after a promotion.
-func (o *Observer) ListUnreachable(ctx context.Context) []netip.Addr {
+func (o *Observer) ListUnreachable(ctx context.Context, port uint16) []netip.Addr {
 	hosts, _ := pgconfig.ReadBuiltinHosts(o.hostsFile) // ReadHealth reports a failure
 	var dialing sync.WaitGroup
 	for i, host := range hosts {
 		dialing.Go(func() {
-			if conn, err := new(net.Dialer).DialContext(ctx, "tcp", netip.AddrPortFrom(host, PostgresPort).String()); err == nil {
+			if conn, err := new(net.Dialer).DialContext(ctx, "tcp", netip.AddrPortFrom(host, port).String()); err == nil {
 				_ = conn.Close() // nothing was sent
 				hosts[i] = netip.Addr{}
 			}

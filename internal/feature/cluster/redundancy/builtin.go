@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/keepalived"
@@ -23,13 +24,22 @@ func NewBuiltinCheck(self node.ID, listNodes func() []node.Info) Check {
 	return func(ctx context.Context, r *Report) {
 		ctx, cancel := context.WithTimeout(ctx, checkTimeout-surveyMargin)
 		defer cancel()
-		unreachable := make(chan []netip.Addr)
-		go func() { unreachable <- observer.ListUnreachable(ctx) }()
+		var unreachable, lostPeers []netip.Addr
+		var probes sync.WaitGroup
+		probes.Go(func() { unreachable = observer.ListUnreachable(ctx, dbcluster.PostgresPort) })
+		if r.Interactive { // etcd logs each probe, but version 3.5 takes minutes to notice a silent peer itself
+			probes.Go(func() { lostPeers = observer.ListUnreachable(ctx, dbcluster.EtcdPeerPort) })
+		}
 		health, err := observer.ReadHealth(ctx)
 		if err == nil && !health.HasPrimary() {
 			err = ctx.Err() // only the primary knows which standbys work
 		}
-		found, remedy := findBuiltinWeakness(health, <-unreachable, self, listNodes())
+		probes.Wait()
+		nodes := listNodes()
+		if slices.ContainsFunc(nodes, func(n node.Info) bool { return slices.Contains(lostPeers, n.Link.Addr().Unmap()) }) {
+			health.Peers = 0
+		}
+		found, remedy := findBuiltinWeakness(health, unreachable, self, nodes)
 		if err != nil {
 			found, remedy = fmt.Sprintf("Patroni does not answer node %s, or etcd has no quorum", self), "start at least two of the database's three machines, and check the firewall between them"
 		}
