@@ -130,7 +130,7 @@ func (m Marker) checkMigrated(ctx context.Context) error {
 		return err
 	}
 	return fmt.Errorf("%w: %s was never moved to PostgreSQL: stop this node and run `sotto migrate`, which needs an empty database; "+
-		"to start without its data, delete that file", ErrLost, m.SQLite)
+		"if `sotto setup cluster` was interrupted, repeat that instead; to start without its data, delete that file", ErrLost, m.SQLite)
 }
 
 // dateEmptyDatabase writes creationRow before the process's tables, so that another node finds the database

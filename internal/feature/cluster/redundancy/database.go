@@ -66,7 +66,11 @@ func NewDatabaseCheck(cfg DatabaseConfig) Check {
 		case cut != "":
 			reportOutage(fmt.Sprintf("the database does not answer node %s; %s", self, cut), remedy)
 		case err != nil:
-			reportOutage(fmt.Sprintf("the database does not answer node %s, or commits no writes", self), "restore the primary and its synchronous standby, or promote the standby")
+			remedy = "restore the primary and its synchronous standby, or promote the standby"
+			if dbcluster.IsConfigured(cfg.Settings.Store.Database) {
+				remedy = "Patroni recovers by itself while two servers run; if two are lost for good, see docs/reference/cluster.md#losing-two-servers"
+			}
+			reportOutage(fmt.Sprintf("the database does not answer node %s, or commits no writes", self), remedy)
 		case dbcluster.IsConfigured(cfg.Settings.Store.Database): // NewBuiltinCheck knows more
 		case state.connected == 0:
 			r.AddSinglePoint(Database, "the database has no standby", "add a synchronous standby, unless your provider replicates the storage (docs/operate/storage.md#database-failover)")

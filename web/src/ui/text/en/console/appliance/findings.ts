@@ -220,6 +220,7 @@ const findings = [
   'point them at the virtual address {address}',
   'the database server on node {node} is copying the primary',
   'if this lasts, see `journalctl -u sotto-patroni` there',
+  'Patroni recovers by itself while two servers run; if two are lost for good, see docs/reference/cluster.md#losing-two-servers',
   'node {node} cannot reach the database server on node {other}',
   'etcd on node {node} is not connected to both other members',
   'check that all machines are running, and allow the TCP ports 8451 to 8454 between them',

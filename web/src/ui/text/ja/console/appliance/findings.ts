@@ -219,6 +219,7 @@ export default {
   'point them at the virtual address {address}': '仮想アドレス {address} を指すように設定してください',
   'the database server on node {node} is copying the primary': 'ノード {node} のデータベースサーバーは、プライマリのデータをコピーしています',
   'if this lasts, see `journalctl -u sotto-patroni` there': 'この状態が続く場合は、そのノードで `journalctl -u sotto-patroni` を確認してください',
+  'Patroni recovers by itself while two servers run; if two are lost for good, see docs/reference/cluster.md#losing-two-servers': 'サーバーが 2 台動作していれば、Patroni が自動的に復旧します。2 台を完全に失った場合は docs/reference/cluster.md#losing-two-servers を参照してください',
   'node {node} cannot reach the database server on node {other}': 'ノード {node} からノード {other} のデータベースサーバーに接続できません',
   'etcd on node {node} is not connected to both other members': 'ノード {node} の etcd が、ほかのメンバーの一部に接続できていません',
   'check that all machines are running, and allow the TCP ports 8451 to 8454 between them': 'すべてのマシンが動作していることを確認し、マシン間で TCP ポート 8451～8454 を許可してください',
