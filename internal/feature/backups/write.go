@@ -143,7 +143,9 @@ func (c WriteConfig) writePart(ctx context.Context, target Target, recipients []
 	if err := errors.Join(err, part.Close()); err != nil {
 		return err
 	}
-	if err := os.Link(part.Name(), c.Output); err != nil { // unlike a rename, a link never overwrites
+	if err := os.Link(part.Name(), c.Output); errors.Is(err, os.ErrExist) { // unlike a rename, a link never overwrites
+		return fmt.Errorf("backup: %s: %w; move it away, or choose another --output", c.Output, errors.Unwrap(err))
+	} else if err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
 	fmt.Fprintf(out, "%s: %s\n", c.Output, summarize(m))
