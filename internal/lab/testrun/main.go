@@ -23,6 +23,8 @@ var (
 	suiteFlag   = flag.String("suite", "", "all: only these `suites`, separated by commas")
 	changedFlag = flag.String("changed", "", "all: only the tests that the changes since this `commit` can affect")
 	onlyFlag    = flag.String("only", "", "only the jobs whose names match this regular `expression`")
+	shardFlag   = flag.String("shard", "", "all: only part `i/n` of the jobs")
+	recordFlag  = flag.Bool("record", false, "all: write the durations of the passed jobs to "+durationsFile)
 	freshFlag   = flag.Bool("fresh", false, "all: do not continue the previous run")
 	listFlag    = flag.Bool("list", false, "print the jobs instead of running them")
 )
@@ -67,6 +69,9 @@ func runCommand(command string) (passed bool, err error) {
 		return false, errors.New("no test matches the selection")
 	}
 	r := &runner{out: os.Stdout, slots: slotsPerCore * runtime.GOMAXPROCS(0), journal: history}
+	if *recordFlag {
+		r.measured = durations{}
+	}
 	if *listFlag {
 		r.listPlan(stages)
 		return true, nil
@@ -77,6 +82,9 @@ func runCommand(command string) (passed bool, err error) {
 	}
 	passed = r.runPlan(stages)
 	err = errors.Join(history.finish(os.Stdout, passed), os.WriteFile(resultsFile, formatResults(r.results), 0o644))
+	if *recordFlag {
+		err = errors.Join(err, recordDurations(durationsFile, r.measured))
+	}
 	printSummary(os.Stdout, r.results)
 	return passed, err
 }
@@ -91,6 +99,17 @@ func prepareAll() (plan, *journal, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	if *recordFlag && *suiteFlag != "" {
+		return nil, nil, errors.New("RECORD=1 measures whole jobs: select them with ONLY or SHARD instead of SUITE")
+	}
+	table, err := readDurations(durationsFile)
+	if err == nil && *shardFlag != "" {
+		stages, err = table.selectShard(stages, *shardFlag)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	table.schedule(stages)
 	if *changedFlag != "" {
 		paths, err := listChangedFiles(*changedFlag)
 		if err != nil {
@@ -103,7 +122,7 @@ func prepareAll() (plan, *journal, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	history := newJournal(files, *suiteFlag, *changedFlag, *onlyFlag)
+	history := newJournal(files, *suiteFlag, *changedFlag, *onlyFlag, *shardFlag)
 	if !*freshFlag {
 		err = history.load(t.findAffected)
 	}

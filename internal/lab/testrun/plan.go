@@ -265,7 +265,7 @@ func (p plan) selectJobs(keep func(job) bool) (selected plan) {
 		tools = append(tools, j.tools...)
 	}
 	if first := &selected[0][0]; first.name == installation {
-		first.command = slices.Concat(first.command, slices.Compact(slices.Sorted(slices.Values(tools))))
+		first.command = slices.Concat(first.command[:2], slices.Compact(slices.Sorted(slices.Values(tools))))
 	}
 	return selected
 }

@@ -24,6 +24,7 @@ type runner struct {
 
 	mu          sync.Mutex
 	results     []result
+	measured    durations // of the jobs that ran whole and passed; nil: they are not measured
 	ended, jobs int
 	failed      bool
 	aborted     bool // a required job has failed
@@ -156,6 +157,10 @@ func (r *runner) runJob(j job) {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.measured != nil && outcome == pass && !j.required && len(passedTests) == 0 {
+		cpu := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+		r.measured[j.name] = duration{wall: int(elapsed.Seconds()) + 1, cpu: int(cpu.Seconds())}
+	}
 	r.ended++
 	r.failed = r.failed || outcome == fail
 	r.aborted = r.aborted || outcome == fail && j.required
