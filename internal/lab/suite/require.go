@@ -57,16 +57,25 @@ func RequireCommit(t testing.TB, commit string) {
 }
 
 // RequireShared returns the path of a file or directory in the directory "shared" beside the
-// checkout, or calls [Missing]. The name is slash-separated, as "vectors/mls".
+// checkout. The name is slash-separated, as "vectors/mls". The test is skipped in a checkout without any
+// vectors, even with CI=true, and fails if only this one is missing.
 func RequireShared(t testing.TB, name string) string {
 	t.Helper()
-	path := filepath.Join(Root(t), "..", "shared", name)
+	return requireFileIn(t, filepath.Join(Root(t), "..", "shared"), name)
+}
+
+func requireFileIn(t testing.TB, shared, name string) string {
+	t.Helper()
+	path := filepath.Join(shared, name)
 	if _, err := os.Stat(path); err != nil {
 		remedy := "put it beside the checkout"
 		if source, ok := vectorSources[name]; ok {
 			remedy = "copy the directory test-vectors of " + source + " there"
 		}
-		Missing(t, "../shared/"+name, remedy)
+		if _, err := os.Stat(filepath.Join(shared, "vectors")); err == nil {
+			t.Fatalf("needs ../shared/%s: %s", name, remedy)
+		}
+		t.Skipf("needs ../shared/%s: %s", name, remedy)
 	}
 	return path
 }

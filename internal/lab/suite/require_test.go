@@ -3,6 +3,8 @@ package suite
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -45,7 +47,6 @@ func TestMissingRequirementsFailInCI(t *testing.T) {
 		"needs no-program: run scripts/deps.sh":    func(t testing.TB) { RequireTool(t, "no-program") },
 		"needs no-file: run scripts/deps.sh media": func(t testing.TB) { RequireTool(t, "no-file") },
 		"needs Landlock (not supported): run":      func(t testing.TB) { RequireKernel(t, "Landlock", errors.New("not supported")) },
-		"needs ../shared/vectors/none: put":        func(t testing.TB) { RequireShared(t, "vectors/none") },
 	}
 	if !testing.Short() { // needs git
 		requirements["needs commit 00000000: use a full clone"] = func(t testing.TB) { RequireCommit(t, "00000000") }
@@ -59,6 +60,19 @@ func TestMissingRequirementsFailInCI(t *testing.T) {
 			if got := recordOutcome(t, require); !strings.HasPrefix(got, want+message) {
 				t.Errorf("CI=%q: got %q, want %q", ci, got, want+message)
 			}
+		}
+	}
+}
+
+func TestVectorsSkipOnlyWhereThereAreNone(t *testing.T) {
+	t.Setenv("CI", "true")
+	shared := t.TempDir()
+	for _, step := range []struct{ dir, want string }{{"other", "skip: needs"}, {"vectors", "fail: needs"}, {"vectors/mls", "run"}} {
+		if err := os.Mkdir(filepath.Join(shared, step.dir), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if got := recordOutcome(t, func(t testing.TB) { requireFileIn(t, shared, "vectors/mls") }); !strings.HasPrefix(got, step.want) {
+			t.Errorf("with %s: got %q, want %q", step.dir, got, step.want)
 		}
 	}
 }
