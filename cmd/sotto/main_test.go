@@ -93,3 +93,12 @@ func TestDoctorCommand(t *testing.T) {
 		t.Errorf("no home: exit code %d, %s", code, errs)
 	}
 }
+
+func TestHelpGroupsEveryCommand(t *testing.T) {
+	for args, first := range map[string]string{"--help": "Get started:\n  serve", "ctl --help": "Meetings:\n  ctl conferences", "kms --help": "Commands:\n  kms"} {
+		_, out, _ := shell(t, strings.Fields(args)...)
+		if !strings.Contains(out, first) || strings.Contains(out, "Commands:") != strings.HasPrefix(first, "Commands:") {
+			t.Errorf("%s:\n%s", args, out)
+		}
+	}
+}

@@ -81,6 +81,7 @@ func (p Program) Execute(args []string, env Environment) (code int) {
 		kong.Writers(env.Out, env.Err),
 		kong.Exit(func(code int) { panic(exit{code}) }),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true}),
+		kong.Help(printHelp),
 		kong.Bind(env, env.Streams()),
 	}, p.Bindings...)...)
 	if err != nil {
