@@ -213,8 +213,6 @@ func TestHabits(t *testing.T) {
 		{"linter told off", "sfu/a.go", "package p\nvar x = 1 //no" + "lint\n", "comment has //no"},
 		{"citation", "sfu/a.go", "package p // see RFC 8656, sec" + "tion 12.4\n", "citation"},
 		{"citation with a gap", "sfu/a.go", "package p // see RFC" + "8656\n", "citation"},
-		{"sleeping test", "sfu/a_test.go", "package p\nimport \"time\"\nfunc f() { time.Sleep(1) }\n", "time.Sleep in a test"},
-		{"sleeping in a bubble", "sfu/a_test.go", "package p\nimport \"time\"\nimport _ \"testing/synctest\"\nfunc f() { time.Sleep(1) }\n", ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

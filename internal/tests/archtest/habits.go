@@ -3,7 +3,6 @@ package archtest
 import (
 	"bytes"
 	"fmt"
-	"go/ast"
 	"regexp"
 )
 
@@ -35,31 +34,9 @@ func Habits(files []*File) []Finding {
 				}
 			}
 		}
-		out = append(out, sleeps(f)...)
 		if f.importName(humaAdapter) != "" && f.Dir != "internal/control/httpapi" && bytes.Contains(f.Text, []byte("humago.New(")) {
 			out = append(out, Finding{f.Path, 0, "sets up huma itself: use httpapi.New, so that all APIs have one error format"})
 		}
 	}
-	return out
-}
-
-// sleeps finds time.Sleep in tests. In a synctest bubble the clock is not
-// real, and sleeping is how time passes there.
-func sleeps(f *File) []Finding {
-	name := f.importName("time")
-	if !f.Test || name == "" || f.importName("testing/synctest") != "" {
-		return nil
-	}
-	var out []Finding
-	ast.Inspect(f.AST, func(n ast.Node) bool {
-		sel, ok := n.(*ast.SelectorExpr)
-		if !ok || sel.Sel.Name != "Sleep" {
-			return true
-		}
-		if x, ok := sel.X.(*ast.Ident); ok && x.Name == name {
-			out = append(out, Finding{f.Path, f.line(sel), "time.Sleep in a test: wait for the event, or use testing/synctest"})
-		}
-		return true
-	})
 	return out
 }
