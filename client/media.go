@@ -359,7 +359,7 @@ func (m *media) answer(ctx context.Context, o *wire.Offer) error {
 	if err := m.pc.SetLocalDescription(answer); err != nil {
 		return fmt.Errorf("set local description: %w", err)
 	}
-	// Candidates are not waited for: the server sends to where authenticated checks come from (decision 4).
+	// Candidates are not waited for: the server sends to where authenticated checks come from.
 	_, err = requestOn[*wire.AnswerOK](ctx, m.session, &wire.Answer{Number: o.Number, SDP: declareReopening(onlySending(answer.SDP))})
 	return err
 }

@@ -22,7 +22,7 @@ func hostPriority(preference int) uint32 { return 126<<24 | uint32(preference)<<
 func passivePriority(offset int) uint32 { return uint32(90<<16+4<<13+8191+offset)<<8 | 255 }
 
 // candidates lists what clients are offered: public addresses first, then the machine's own, IPv6 before IPv4 (RFC 8421 §4), loopback
-// only if there is nothing else; behind them the same by TCP; above all of them the standbys (decision 3: a client keeps a pair of
+// only if there is nothing else; behind them the same by TCP; above all of them the standbys (a client keeps a pair of
 // higher priority alive without using it).
 func candidates(cfg *Config, local netip.AddrPort) ([]transport.Candidate, error) {
 	var own []netip.AddrPort

@@ -23,7 +23,7 @@ import (
 
 // TestNothingForStrangersOnTheWire captures what a node really sends, while answers name third parties as candidates and datagrams of
 // every kind come from addresses that never showed the password: each datagram that leaves goes to an address from which an
-// authenticated check has come, except the plain answers to who asks without a name (decision 4).
+// authenticated check has come, except the plain answers to who asks without a name.
 //
 // It runs in a network namespace of its own, in which all of 198.18.0.0/15 is this machine: anybody's address can be taken.
 func TestNothingForStrangersOnTheWire(t *testing.T) {

@@ -1,4 +1,4 @@
-// Hand-over by nomination, in the middle of a call (decision 3): a Chromium, a Firefox and a pion client are in one conference, all
+// Hand-over by nomination, in the middle of a call: a Chromium, a Firefox and a pion client are in one conference, all
 // of them publish and receive. Then the conference goes to another media node on another port, once as planned and once because the
 // first node died, and nobody is told anything: no offer, no message. The gap that each of them sees is printed. A third test
 // takes the conference round a ring of three nodes.
