@@ -49,6 +49,7 @@ func (clusterStatus) Run(c *ctl.Client) error {
 		for i, f := range s.SinglePoints {
 			s.SinglePoints[i].Remedy = c.Edition.RenameCommands(f.Remedy)
 		}
+		s.Redundancy = c.Edition.RenameCommands(s.Redundancy)
 		printRedundancy(w, s)
 	})
 }

@@ -13,6 +13,12 @@ import (
 	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 )
 
+// DataDir has a server's data. The server starts only while MinFreeMiB are free there.
+const (
+	DataDir    = "/var/lib/sotto-postgres"
+	MinFreeMiB = 256
+)
+
 // Health is the state of the built-in database, as one node sees it.
 type Health struct {
 	// Servers are the instances of PostgreSQL whose Patroni has recently reached etcd.

@@ -103,6 +103,10 @@ func (n Node) planCluster(ctx context.Context, cfg ClusterConfig) (_ *clusterPla
 		if err := errors.Join(p.checkLocalFiles(l), p.prepareFirstNode(ctx, l)); err != nil {
 			return nil, err
 		}
+	} else if p.Virtual != hostaddr.ReadVirtual() {
+		if err := l.checkNotMember(p.Virtual); err != nil {
+			return nil, err
+		}
 	}
 	if _, err := n.loadStaged(p.doc, nil); err != nil {
 		return nil, err

@@ -171,7 +171,7 @@ func (l Layout) checkCandidate(text string, force bool) (isMember bool, _ error)
 		return true, err
 	}
 	if _, running := dirlock.ReadInstance(l.DataDir); running {
-		return false, errors.New("stop this node first")
+		return false, errors.New("stop this node first, with `systemctl stop` and the program's name")
 	}
 	if _, err := os.Lstat(datadir.CoreDatabase(l.DataDir)); err == nil && !force {
 		return false, fmt.Errorf("this node has data of its own in %s, which a join does not merge: --force keeps it on disk, unused", l.DataDir)

@@ -42,8 +42,11 @@ type machinePlan struct {
 func (n Node) formatUnit() string { return n.Edition.String() + ".service" }
 
 func (n Node) requireUnit(ctx context.Context) error {
-	if os.Geteuid() != 0 || filepath.Clean(n.ConfigFile) != systemd.ConfigFile || !systemd.IsBooted() || systemd.Control(ctx, "cat", n.formatUnit()) != nil {
-		return fmt.Errorf("this needs root, systemd, and the package %s with its configuration in %s; for other installations, see docs/reference/cluster.md#forming-a-cluster-by-hand", n.Edition, systemd.ConfigFile)
+	if os.Geteuid() != 0 {
+		return errors.New("run this command as root")
+	}
+	if filepath.Clean(n.ConfigFile) != systemd.ConfigFile || !systemd.IsBooted() || systemd.Control(ctx, "cat", n.formatUnit()) != nil {
+		return fmt.Errorf("this needs systemd, and the package %s with its configuration in %s; for other installations, see docs/reference/cluster.md#forming-a-cluster-by-hand", n.Edition, systemd.ConfigFile)
 	}
 	return nil
 }
@@ -71,6 +74,18 @@ func (l Layout) readRoster() (own netip.Addr, removed []netip.Addr, _ error) {
 		return nil
 	})
 	return own, removed, err
+}
+
+// checkNotMember refuses a member's address as the virtual one. A probe would not do, because the first
+// node that is given a new virtual address takes it at once.
+func (l Layout) checkNotMember(virtual netip.Addr) error {
+	return supervisor.AsOwner(l.DataDir, func() error {
+		file, err := roster.Open(datadir.Cluster(l.DataDir))
+		if err == nil && slices.ContainsFunc(file.State().Active(), func(m roster.Member) bool { return m.Addr.Addr() == virtual }) {
+			return fmt.Errorf("another machine has the address %s: the virtual address must be a spare one", virtual)
+		}
+		return err
+	})
 }
 
 // describeMachine returns the part of an invitation that a member's machine contributes.
@@ -136,6 +151,10 @@ func (p *machinePlan) planNetwork(ctx context.Context, l Layout, doc *tomledit.D
 	}
 	if l.isMember() {
 		p.machine.Addr, _, err = l.readRoster()
+		host, _ := hostaddr.SplitEntry(l.Config.Cluster.Advertise)
+		if addr, notAddress := netip.ParseAddr(host); notAddress == nil { // the roster follows it at the next start
+			p.machine.Addr = addr.Unmap()
+		}
 	} else {
 		p.machine.Addr, err = pinAddress(ctx, l.Config.Cluster, doc, inviter)
 		if p.machine.Addr.IsLoopback() {

@@ -54,7 +54,7 @@ func NewBuiltinCheck(self node.ID, listNodes func() []node.Info) Check {
 // node vouches for its own member of etcd, so three servers on running nodes also mean three votes.
 func findBuiltinWeakness(h dbcluster.Health, unreachable []netip.Addr, self node.ID, nodes []node.Info) (found, remedy string) {
 	for _, n := range nodes { // first, because this also keeps a standby from following the primary
-		if addr := n.Link.Addr().Unmap(); h.FindServer(addr).IsWorking() && slices.Contains(unreachable, addr) {
+		if addr := n.Link.Addr().Unmap(); n.ID != self && h.FindServer(addr).IsWorking() && slices.Contains(unreachable, addr) {
 			return fmt.Sprintf("node %s cannot reach the database server on node %s", self, n.ID), firewallRemedy
 		}
 	}

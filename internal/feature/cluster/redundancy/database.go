@@ -52,6 +52,7 @@ func NewDatabaseCheck(cfg DatabaseConfig) Check {
 			if found, remedy := CheckConnections(int(limit), countServingNodes(cfg.ListNodes()), CountDatabases(cfg.Settings)); found != "" && !store.IsPooled(db) {
 				r.AddSinglePoint(Database, found, remedy)
 			}
+			state.hasPatroni = state.hasPatroni || dbcluster.IsConfigured(cfg.Settings.Store.Database) // it may be reconnecting
 			layout := databaseLayout{state, self, survey.listHosts(ctx, state, r.Interactive), cfg.HasPrimary}
 			for _, n := range cfg.ListNodes() {
 				layout.checkMachineLoss(r, n)

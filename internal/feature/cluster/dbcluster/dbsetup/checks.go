@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/dbcluster"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
@@ -66,6 +67,13 @@ func (m Machine) CheckJoin(ctx context.Context, c Cluster, removed []netip.Addr)
 
 // CheckMember is CheckJoin for a node of the cluster, which may take the place of a removed server.
 func (m Machine) CheckMember(ctx context.Context, c Cluster, removed []netip.Addr) error {
+	local, err := hostaddr.ListUsable()
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(c.Hosts, func(host netip.Addr) bool { return hostaddr.Contains(local, host) }); i >= 0 && c.Hosts[i] != m.Addr {
+		return fmt.Errorf("a server of the database must keep its address: pass --set cluster.advertise=%s, or replace the node", c.Hosts[i])
+	}
 	if hasEtcdData() { // Repair needs no quorum, and has its own checks
 		return nil
 	}
@@ -122,6 +130,9 @@ func (m Machine) checkServer(ctx context.Context, version int) error {
 	if local, err := hostaddr.ListUsable(); err != nil || !hostaddr.Contains(local, m.Addr) || m.Addr.IsLoopback() {
 		return errors.Join(err, fmt.Errorf("%s is not an address of this machine at which other nodes can reach it: pass one with --set cluster.advertise=ADDRESS", m.Addr))
 	}
+	if err := checkFreeSpace(); err != nil {
+		return err
+	}
 	for unit, ports := range unitPorts {
 		if systemd.Control(ctx, "is-active", unit) == nil {
 			continue
@@ -135,6 +146,18 @@ func (m Machine) checkServer(ctx context.Context, version int) error {
 		}
 	}
 	return nil
+}
+
+func checkFreeSpace() error {
+	dir := dbcluster.DataDir
+	if !exists(dir) {
+		dir = filepath.Dir(dir)
+	}
+	free, _, err := health.CheckDisk(dir)
+	if err == nil && free < dbcluster.MinFreeMiB<<20 {
+		return fmt.Errorf("the cluster's database needs %d MiB of free space in %s, which has %d", dbcluster.MinFreeMiB, dir, free>>20)
+	}
+	return err
 }
 
 func listMissingPackages(ctx context.Context, version int) (missing []string) {

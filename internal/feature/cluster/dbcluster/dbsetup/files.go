@@ -16,7 +16,7 @@ const (
 	postgresUser, patroniUnit = "sotto-postgres", "sotto-patroni.service"
 
 	etcdDataDir        = "/var/lib/sotto-etcd"
-	postgresDataDir    = "/var/lib/sotto-postgres/data"
+	postgresDataDir    = dbcluster.DataDir + "/data"
 	patroniClientsFile = dbcluster.ConfigDir + "/patroni-clients.crt"
 	bootstrapFile      = dbcluster.ConfigDir + "/patroni/bootstrap.yml"
 )
@@ -82,6 +82,10 @@ func formatPatroniConfig(addr netip.Addr, version int) systemd.File {
 
 func formatStandbyWatch(addr netip.Addr, version int) systemd.File {
 	return fillTemplate(dbcluster.ConfigDir+"/watch-standby", "watch-standby", "@NAME@", formatName(addr), "@BIN_DIR@", locatePostgres(version))
+}
+
+func formatDiskWatch() systemd.File {
+	return fillTemplate(dbcluster.ConfigDir+"/watch-disk", "watch-disk", "@MIN_FREE@", strconv.Itoa(dbcluster.MinFreeMiB))
 }
 
 func formatBootstrap() systemd.File { return fillTemplate(bootstrapFile, "bootstrap.yml") }

@@ -6,6 +6,8 @@ bootstrap:
     retry_timeout: 9
     # Only a standby that has every acknowledged write is promoted.
     synchronous_mode: true
+    # A primary that has crashed hands its role over, because its restart may fail too.
+    primary_start_timeout: 0
     postgresql:
       use_pg_rewind: true
       remove_data_directory_on_rewind_failure: true

@@ -54,6 +54,8 @@ postgresql:
       sslkey: @KEY@
   parameters:
     unix_socket_directories: /run/sotto-postgres
+    # Patroni must notice a crash, and fail over while the synchronous standby still counts.
+    restart_after_crash: "off"
     ssl: "on"
     ssl_ca_file: /etc/sotto-database/ca.crt
     ssl_cert_file: @KEY@

@@ -218,6 +218,8 @@ const findings = [
   "test that writes resume after the loss of the primary's machine, and of the standby's (docs/operate/storage.md#database-failover)",
   "the DNS records of the cluster's name",
   'point them at the virtual address {address}',
+  'a disk of node {node} is full, or nearly so',
+  'free space under /var/lib there; the node then recovers by itself',
   'the database server on node {node} is copying the primary',
   'if this lasts, see `journalctl -u sotto-patroni` there',
   'Patroni recovers by itself while two servers run; if two are lost for good, see docs/reference/cluster.md#losing-two-servers',

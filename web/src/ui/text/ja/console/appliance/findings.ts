@@ -217,6 +217,8 @@ export default {
   "test that writes resume after the loss of the primary's machine, and of the standby's (docs/operate/storage.md#database-failover)": 'プライマリとスタンバイのどちらのマシンが停止しても、書き込みが再開することを確認してください（docs/operate/storage.md#database-failover）',
   "the DNS records of the cluster's name": 'クラスター名の DNS レコード',
   'point them at the virtual address {address}': '仮想アドレス {address} を指すように設定してください',
+  'a disk of node {node} is full, or nearly so': 'ノード {node} のディスクがいっぱいか、空きがほとんどありません',
+  'free space under /var/lib there; the node then recovers by itself': 'そのノードの /var/lib に空き容量を確保してください。ノードは自動的に復旧します',
   'the database server on node {node} is copying the primary': 'ノード {node} のデータベースサーバーは、プライマリのデータをコピーしています',
   'if this lasts, see `journalctl -u sotto-patroni` there': 'この状態が続く場合は、そのノードで `journalctl -u sotto-patroni` を確認してください',
   'Patroni recovers by itself while two servers run; if two are lost for good, see docs/reference/cluster.md#losing-two-servers': 'サーバーが 2 台動作していれば、Patroni が自動的に復旧します。2 台を完全に失った場合は docs/reference/cluster.md#losing-two-servers を参照してください',
