@@ -23,6 +23,7 @@ import (
 // fields. A slice of structs, which must be short, also adds a label with the element's index. A
 // map[string]int64 with a fixed set of keys is a counter whose label has the key.
 //
+// The tag alias keeps a released name of a counter or a gauge beside its present one.
 // A field without a metric tag is exposed under its Go name, which the compatibility tests reject.
 func Expose[T any](m *Metrics, prefix string, read func() (T, error)) {
 	c := &exposed{read: func() (reflect.Value, error) {
@@ -76,6 +77,9 @@ func (c *exposed) addFields(t reflect.Type, prefix, outerHelp string, in list, i
 			panic(fmt.Sprintf("obs: field %s of %v is neither a counter nor a gauge", f.Name, t))
 		}
 		c.fields = append(c.fields, field{list: in, index: at, desc: prometheus.NewDesc(name, help, in.label, nil), kind: kind})
+		if alias := f.Tag.Get("alias"); alias != "" {
+			c.fields = append(c.fields, field{list: in, index: at, desc: prometheus.NewDesc(prefix+"_"+alias, "The same as "+name+".", in.label, nil), kind: kind})
+		}
 	}
 }
 
