@@ -3,6 +3,7 @@ package archtest
 import (
 	"bytes"
 	"fmt"
+	"go/ast"
 	"regexp"
 )
 
@@ -17,7 +18,7 @@ var (
 )
 
 // Habits checks conventions that no linter covers: markers of deferred work, the form of RFC
-// citations, tests that sleep on a real clock, and the set-up of REST APIs.
+// citations, and the set-up of REST APIs.
 func Habits(files []*File) []Finding {
 	var out []Finding
 	for _, f := range files {
