@@ -77,16 +77,18 @@ type Estimator struct {
 	target float64 // bit/s
 	cap    float64 // limit set by the receiver (REMB), +Inf if it sets none
 	capAt  int64
+	floor  float64 // see SetFloor
 
 	keys []key // beside flight.ring, where packets are told by SentStream
 
-	acked  meter // what arrived, by the receiver's clock
-	delay  delay
-	loss   loss
-	ctl    control
-	stall  stallDetector
-	local  localQueue
-	review holdReview
+	acked       meter // what arrived, by the receiver's clock
+	delay       delay
+	loss        loss
+	lossControl lossControl
+	ctl         control
+	stall       stallDetector
+	local       localQueue
+	review      holdReview
 
 	shaper shaperDetector
 
@@ -122,6 +124,7 @@ func New(cfg Config) *Estimator {
 	cfg.Start = min(max(cfg.Start, cfg.Min), cfg.Max)
 	e := &Estimator{cfg: cfg, target: float64(cfg.Start), cap: math.Inf(1)}
 	e.delay.reset()
+	e.ctl.proven = e.target / 2
 	return e
 }
 
@@ -216,6 +219,10 @@ func (e *Estimator) ReceiverReport(fractionLost uint8, now int64) (full bool) {
 	return false
 }
 
+// SetFloor sets the bitrate of the audio and the lowest video layers. The target stays at or above it
+// while another flow fills the queue, because sending less would not drain that queue.
+func (e *Estimator) SetFloor(bps uint64) { e.floor = float64(bps) }
+
 // Target is what may be sent, in bit/s, everything together.
 func (e *Estimator) Target() uint64 { return uint64(e.target) }
 
@@ -233,7 +240,9 @@ func (e *Estimator) PacingRate() uint64 {
 
 // Congested says that a queue stands on the path, or that nothing is heard any more: what is not audio waits. It may be a doubt
 // that ends with the next feedback: what waits is sent then, unless Target says that another layer is to go down at once.
-func (e *Estimator) Congested() bool { return e.ctl.held || e.ctl.doubt || e.ctl.stalled }
+func (e *Estimator) Congested() bool {
+	return e.ctl.held && e.now-e.ctl.heldAt < pauseAtMost || e.ctl.doubt || e.ctl.stalled
+}
 
 // Draining says that a queue of ours is known to stand on the path, and that media waits until it is gone.
 func (e *Estimator) Draining() bool { return e.ctl.held }

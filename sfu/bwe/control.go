@@ -5,17 +5,21 @@ const (
 	growth   = 0.08 // per second, far from any known limit
 	capacity = 0.2  // weight of a new sight of the limit
 
-	quiet         = 25_000  // microseconds of queue that are no matter
-	deep          = 150_000 // above this, beyond the threshold, media waits
-	drained       = 100_000 // when so much is left of it media goes on: the lower layer drains the rest
-	hopeless      = 500_000
+	quiet         = 25_000    // microseconds of queue that are no matter
+	deep          = 150_000   // above this, beyond the threshold, media waits
+	drained       = 100_000   // when so much is left of it media goes on: the lower layer drains the rest
+	hopeless      = 3_000_000 // no buffer that another flow fills is deeper
 	rivalPatience = 1500 * millisecond
 	rivalLeaves   = 0.4        // of what we had: less, when all that was given up has been taken
 	cutChain      = 4 * second // reductions closer than this are one
-	lateEnough    = 3000       // bytes
-	leastSeen     = 0.18       // of what is sent: what a few packets say may be less, and is not believed before it is measured
+	provenMemory  = 2 * second
+	leastShare    = 200_000 // bit/s that a flow may take beside others without proof
+	smallFlow     = 600_000 // bit/s; a larger flow may be what fills a shared queue
+	lateEnough    = 3000    // bytes
+	leastSeen     = 0.18    // of what is sent: what a few packets say may be less, and is not believed before it is measured
 	heldProof     = 300 * millisecond
-	afterHold     = 2 * second // since its begin, in which media is not sent faster than the path is thought to be
+	afterHold     = 2 * second        // since its begin, in which media is not sent faster than the path is thought to be
+	pauseAtMost   = 350 * millisecond // of a hold, after which media goes on at the lower target
 	heldAtMost    = 1500 * millisecond
 	packetSize    = 1200        // bytes, of a large one
 	moment        = 60_000      // microseconds that a busy receiver lets its socket wait
@@ -39,9 +43,10 @@ type control struct {
 	lossy   bool  // the path loses packets at random, and so feedback, too
 	slow    int64 // delay of the last packet at the last feedback, if packets came slower than they left; microseconds
 
-	heldAt  int64
-	seen    float64 // rate at which packets came when it began, by a few of them
-	pressed span    // what was in that queue before
+	heldAt    int64
+	seen      float64 // rate at which packets came when it began, by a few of them
+	delivered float64 // and in the half second before
+	pressed   span    // what was in that queue before
 
 	low     int64   // queue at the last feedback, microseconds
 	fall    float64 // how far it falls between two feedbacks of itself, in the mean
@@ -51,6 +56,7 @@ type control struct {
 	chain   bool    // it was soon after another
 	chainAt int64   // the first of them
 	series  float64 // what arrived before the first of several reductions
+	proven  float64 // the mean delivered rate, until another flow competes
 	clearAt int64   // last without a queue
 	limit   float64 // where the path was full last, 0: not known
 	limitAt int64
@@ -99,7 +105,7 @@ func (e *Estimator) update(now int64) {
 		return
 	}
 	wasSilent, wasDoubt, wasSlow := c.silent, c.doubt, c.slow
-	silent := e.silent(now)
+	silent := e.silent(now) && !(c.rivalry && e.sent.rate(now/1000, 475_000) < max(2*e.floor, smallFlow))
 	c.silent, c.slow = !wasSilent && silent, 0
 	if c.doubt = !wasDoubt && silent && e.mayQueue(now); c.doubt {
 		c.doubtAt = now
@@ -202,7 +208,7 @@ func (e *Estimator) hold(now int64) {
 		seen = e.acked.rate(e.clock, 150_000)
 	}
 	seen = max(seen, leastSeen*e.sent.rate(now/1000, 300_000))
-	c.seen = seen
+	c.seen, c.delivered = seen, e.acked.rate(e.clock, 450_000)
 	e.reduce(now, seen)
 }
 
@@ -235,6 +241,14 @@ func (e *Estimator) drain(now, newest, th int64) {
 		if c.seen < rivalLeaves*c.series {
 			e.slowed(now, c.seen) // no rival takes so much at once, nor has its queue gone so soon
 		}
+		rate, ours := c.pressed.rate()
+		if !ours {
+			rate = max(c.seen, c.delivered)
+		}
+		if newest < c.deepest-50_000 && e.target <= upMargin*e.floor {
+			c.proven = rate / 2
+			e.set(min(e.target, backoff*rate))
+		}
 		e.release(now)
 	} else if e.flight.waiting == 0 || now-c.heldAt > heldAtMost {
 		e.release(now)
@@ -265,6 +279,9 @@ func (e *Estimator) await(now int64) (next int64) {
 		} else {
 			next = end
 		}
+	}
+	if end := c.heldAt + pauseAtMost; c.held && now < end {
+		next = min(next, end)
 	}
 	if c.held {
 		told := max(c.heldAt, e.feedbackAt) + e.response() + e.interval + 1000*e.delay.newest() // when what is under way was told of
@@ -327,6 +344,9 @@ func (e *Estimator) reduce(now int64, seen float64) {
 	if seen > 0.9*e.sent.rate(now/1000, 300_000) {
 		to = max(to, backoff*e.target)
 	}
+	if floor := upMargin * e.floor; floor <= 1.5*c.proven { // only a drained queue shows that the floor does not fit
+		to = max(to, floor)
+	}
 	acked := e.acked.rate(e.clock, 300_000)
 	if c.cutAt == 0 || now-c.cutAt > 2*second {
 		c.cutRate = e.target // what a better measure may bring back
@@ -354,6 +374,7 @@ func (e *Estimator) judgeRival(now, low, th int64) {
 		}
 		return
 	}
+	c.proven += (e.acked.rate(e.clock, 450_000) - c.proven) * float64(e.interval) / float64(provenMemory)
 	if low < th {
 		c.clearAt = now
 		return
@@ -374,7 +395,16 @@ func (e *Estimator) meetRival(now int64) {
 	c := &e.ctl
 	c.held, c.rivalry = false, true
 	c.emptyAt, c.lostAt, c.grewAt = now, now, now
-	e.set(max(e.target, min(0.6*c.series, 1.5*e.acked.rate(e.clock, 450_000)+100_000)))
+	c.doubt, c.silent = false, false
+	e.set(max(e.target, min(0.6*c.series, 1.5*e.acked.rate(e.clock, 450_000)+100_000), e.findFloor(now)))
+}
+
+// findFloor returns the lowest target beside a competing flow. Heavy loss shows that even the floor does not fit.
+func (e *Estimator) findFloor(now int64) float64 {
+	if e.loss.ratio(now) > maxInherent {
+		return 0
+	}
+	return min(upMargin*e.floor, max(1.5*e.ctl.proven, leastShare))
 }
 
 // compete shares a queue with a flow that fills it: a little more each round trip, a quarter less for a loss, as such a flow does.
@@ -383,7 +413,7 @@ func (e *Estimator) compete(now int64) {
 	wait := max(e.rtt, 10*millisecond) + 1000*c.low
 	if e.loss.recent(now) && now-c.lostAt > wait {
 		c.lostAt, c.grewAt = now, now
-		e.set(0.75 * min(e.target, 1.1*e.acked.rate(e.clock, 450_000)))
+		e.set(max(0.75*min(e.target, 1.1*e.acked.rate(e.clock, 450_000)), e.findFloor(now)))
 		return
 	}
 	// While nobody fills the queue it may have been us: slowly, and then not at all, until it is clear.
@@ -395,7 +425,7 @@ func (e *Estimator) compete(now int64) {
 	}
 	// The next layer may be more than half as much again, and there are no probes in somebody else's queue.
 	to := e.target + e.packetPer(wait)*e.since(now)
-	e.set(max(e.target, min(to, e.probe.want)))
+	e.set(max(e.target, min(to, e.probe.want), e.findFloor(now)))
 	e.raise(to)
 }
 

@@ -148,9 +148,7 @@ func (e *Estimator) finish(now int64) {
 	if refuted := e.review.refuteHold(e, now); !e.stall.excuseDelay(e, now) && !refuted {
 		e.update(now)
 	}
-	if !e.ctl.rivalry {
-		e.byLoss(now)
-	}
+	e.followLoss(now)
 	e.shaper.checkOverload(e, now)
 	e.stall.noteTarget(e.target)
 	if e.rtt > 0 && e.delay.newest() < e.threshold()/2 {

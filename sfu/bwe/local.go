@@ -33,7 +33,7 @@ func (e *Estimator) ExcuseCongestion(now int64) {
 
 func (e *Estimator) forgetCongestion(now int64) {
 	e.forgetQueue(now)
-	e.loss = loss{inherent: e.loss.inherent}
+	e.loss, e.lossControl = loss{}, lossControl{inherent: e.lossControl.inherent, after: now}
 }
 
 func (e *Estimator) forgetQueue(now int64) {

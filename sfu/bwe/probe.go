@@ -123,8 +123,7 @@ func (e *Estimator) goal() float64 {
 		}
 	}
 	if top = min(top, 1.1*p.want); p.want > e.target && top > e.target {
-		if e.shaper.isSuspected() && isNearlyIdle(&e.sent, e.target, e.now) {
-			// A smaller step could fit the sustained rate, and its success would bring back short probes.
+		if e.shaper.isSuspected() { // each step takes seconds
 			return min(max(probeUp*e.target, e.shaper.refuted), top)
 		}
 		return min(probeUp*e.target, top)
@@ -170,8 +169,8 @@ func (e *Estimator) calm(now int64) bool {
 		return true // signs of congestion are stale, and an idle path yields no feedback to clear them
 	}
 	c := &e.ctl
-	return !c.held && !c.stalled && !c.rivalry && e.delay.low() < e.threshold() && e.loss.askedAt == 0 &&
-		e.loss.ratio(now) <= max(lossMinimum, 1.5*e.loss.inherent+0.03)
+	return !c.held && !c.stalled && !c.rivalry && e.delay.low() < e.threshold() && e.lossControl.before == 0 &&
+		e.loss.ratio(now) <= e.lossControl.getTolerance()
 }
 
 // sent counts a packet and returns the probe that it is part of.

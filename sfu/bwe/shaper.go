@@ -37,8 +37,8 @@ func isNearlyIdle(sent *meter, target float64, now int64) bool {
 	return sent.rate(now/1000, 475_000) < idleShare*target
 }
 
-// isSuspected reports whether a probe was refuted and none has succeeded since.
-func (s *shaperDetector) isSuspected() bool { return s.length > 0 && s.proven == 0 }
+// isSuspected reports whether a probe was refuted and none has succeeded near its bitrate since.
+func (s *shaperDetector) isSuspected() bool { return s.length > 0 && s.proven < backoff*s.refuted }
 
 // isOnProbation reports whether the target rests on a recent probe.
 func (s *shaperDetector) isOnProbation(now int64) bool {
@@ -83,11 +83,17 @@ func (s *shaperDetector) reviewProbe(now int64, target float64) {
 	}
 }
 
+// noteBucket takes a limit that drops packets without a queue, which only a token bucket does.
+func (s *shaperDetector) noteBucket(now int64, target, limit float64) {
+	s.reviewProbe(now, target)
+	s.proven, s.refuted, s.refutedAt, s.length = 0, max(s.refuted, 2*limit), now, max(s.length, maxFirstProbe)
+}
+
 // startProbe returns the minimum duration of a probe that starts now.
 func (s *shaperDetector) startProbe(now int64, idle bool) int64 {
 	s.got, s.lost, s.fromIdle = 0, 0, idle
-	if s.proven > 0 && !s.isOnProbation(now) || now-s.refutedAt > shaperMemory {
-		s.length = 0
+	if !s.isSuspected() && !s.isOnProbation(now) || now-s.refutedAt > shaperMemory {
+		s.length, s.refuted = 0, 0
 	}
 	if s.isSuspected() {
 		return s.length
@@ -103,7 +109,7 @@ func (s *shaperDetector) abortIfCongested(e *Estimator, now int64) {
 	}
 	got, lost := p.got-s.got, p.lost-s.lost
 	s.got, s.lost = p.got, p.lost
-	if e.delay.newest() > e.threshold() || lost > packetSize && float64(lost) > heavyLoss*float64(got+lost) {
+	if e.delay.newest() > e.threshold() || lost > packetSize && float64(lost) > e.lossControl.getTolerance()*float64(got+lost) {
 		p.active, p.pending = false, false
 		p.nextAt, p.shadow = now+longProbeRetry, now+e.response()+longProbeDrain
 	}

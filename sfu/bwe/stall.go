@@ -10,6 +10,8 @@ const (
 	maxBacklogGaps = 3
 	maxBacklogTime = 300_000
 
+	maxStall = 500_000 // microseconds
+
 	// A receiver that stalls twice within starvedWithin is starved. It gets back only a share of a
 	// reduced target, because the load may be the cause.
 	starvedWithin = 3 * second
@@ -105,7 +107,7 @@ func (s *stallDetector) excuseDelay(e *Estimator, now int64) bool {
 			s.raiseOnTrial(e, now)
 		}
 		s.before = e.target
-	} else if c.held || 2*stalls <= ep.duration || ep.peak > hopeless || ep.isQueue() {
+	} else if c.held || 2*stalls <= ep.duration || ep.peak > maxStall || ep.isQueue() {
 		return false
 	}
 	c.doubt, c.silent, c.over, c.slow, c.clearAt = false, false, false, 0, now

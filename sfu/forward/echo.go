@@ -46,10 +46,11 @@ func (p *Peer) sendEchoes(now int64) {
 			break
 		}
 		sent++
-		if !p.ready() || !o.pace.spares(now) {
+		if !p.ready() || !o.pace.spares(now) || !o.budget.allows(&o.budget.redundancy, now) {
 			continue
 		}
-		if e.leg.again(e.number, 0, bwe.NoProbe, now) {
+		if size := e.leg.again(e.number, 0, bwe.NoProbe, now); size > 0 {
+			o.budget.redundancy.credit -= int64(size)
 			p.router.Counters.Echoed++
 		}
 	}
@@ -100,11 +101,15 @@ func (o *sender) forgetHeld(leg *Leg) {
 	o.held = kept
 }
 
+func (o *sender) mayRetransmit(now int64) bool {
+	return o.pace.spares(now) && o.budget.allows(&o.budget.retransmissions, now)
+}
+
 // sendHeld sends the repairs that waited for room, as far as there is some now, and returns when there is more.
 func (p *Peer) sendHeld(now int64) int64 {
 	o, done := &p.out, 0
 	for _, e := range o.held {
-		if !o.pace.spares(now) {
+		if !o.mayRetransmit(now) {
 			break
 		}
 		done++
@@ -119,6 +124,9 @@ func (p *Peer) sendHeld(now int64) int64 {
 	}
 	if len(o.held) == 0 {
 		return math.MaxInt64
+	}
+	if o.budget.limited && o.budget.retransmissions.credit <= 0 {
+		return max(o.pace.room(o.pace.slack()), now+echoDelay)
 	}
 	return max(o.pace.room(o.pace.slack()), now+quantum)
 }

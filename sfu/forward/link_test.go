@@ -420,8 +420,8 @@ func TestRepairsGoBeforeWhatWaits(t *testing.T) {
 	k.run(10*sec, func() bool { return k.rate < 300e3 }) // when a smaller one begins, what was missing of the larger is given up
 	held, gone, answered := k.router.Counters.RetransmitHeld, k.router.Counters.RetransmitMissed, 0
 	var waits []int64
-	for range 900 {
-		k.run(30*ms, nil)
+	for range 2500 {
+		k.run(70*ms, nil) // within the budget for retransmissions
 		media := of(k.c.got, 1001)
 		last := media[len(media)-1].SequenceNumber
 		before, asked := len(k.c.got), k.now

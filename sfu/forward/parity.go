@@ -3,7 +3,6 @@ package forward
 import (
 	"math"
 
-	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/flexfec"
 	"github.com/sotto-edge/sotto/sfu/layer"
@@ -16,9 +15,7 @@ import (
 const (
 	parityTrip  = 100 * millisecond // the least round trip for which it is worth its bytes
 	parityWait  = 60 * millisecond  // a group ends after so long, or with a picture after half of it: larger ones take less parity
-	parityBurst = 200 * millisecond // of its share of the link may be saved up
 	parityUsual = 0.6               // of the media is what it takes at 1 Mbit/s, and what room is looked for
-	parityFill  = 0.75              // of the estimate may media and parity take together: with more it would rise until a queue stands
 )
 
 // parity is the FlexFEC stream of a leg while it is in use.
@@ -29,27 +26,9 @@ type parity struct {
 	header [maxHeader]byte // of the packet that begins the next group
 }
 
-// allowance is what parity may take of the link to a peer.
-type allowance struct {
-	rate   int64 // bytes a second; 0: none is made
-	credit int64 // bytes
-	at     int64 // when that was reckoned
-}
-
-// take says whether size bytes may leave, and counts them if so.
-func (a *allowance) take(size int, now int64) bool {
-	most := max(a.rate*parityBurst/second, 2*flexfec.MaxPacket)
-	a.credit, a.at = min(a.credit+a.rate*min(now-a.at, second)/second, most), now
-	if a.rate == 0 || a.credit < int64(size) {
-		return false
-	}
-	a.credit -= int64(size)
-	return true
-}
-
-// allowParity gives parity what is left of budget when media has used its part, and returns the budget with which it would have
-// enough, 0 if it has no use for any. All are in bit/s.
-func (p *Peer) allowParity(budget, used uint64, now int64) (need uint64) {
+// allowParity decides whether FEC is sent, and returns the target with which it would have enough room, or 0 if
+// it is not wanted. used is the bitrate of the media.
+func (p *Peer) allowParity(used uint64, now int64) (need uint64) {
 	wanted := false
 	for _, l := range p.legs {
 		if l.needsParity(now) {
@@ -58,14 +37,13 @@ func (p *Peer) allowParity(budget, used uint64, now int64) (need uint64) {
 			l.parity = nil
 		}
 	}
-	p.out.parity.rate = 0
+	p.out.sendsParity = false
 	if !wanted || p.RoundTrip() < parityTrip || p.out.overflowed(now) {
 		return 0
 	}
-	if spare := min(parityFill*float64(budget)-float64(used), float64(used)); spare > float64(used)/8 { // less would restore little
-		p.out.parity.rate = int64(spare / 8)
-	}
-	return uint64((1 + parityUsual) * float64(used) / parityFill)
+	b := &p.out.budget
+	p.out.sendsParity = !b.limited || 8*uint64(b.redundancy.rate) > used/8 // less would restore little
+	return uint64(((1+parityUsual)*float64(used) + b.rate) / redundancyFill)
 }
 
 // needsParity says whether the leg's receiver takes parity and loses enough for it.
@@ -75,7 +53,7 @@ func (l *Leg) needsParity(now int64) bool {
 
 // protect adds a packet that has just left to the leg's parity, and says whether it did. header is not valid afterwards.
 func (l *Leg) protect(header, payload []byte, now int64) bool {
-	if l.peer.out.parity.rate == 0 || !l.needsParity(now) || len(header)+len(payload) > flexfec.MaxPacket {
+	if !l.peer.out.sendsParity || !l.needsParity(now) || len(header)+len(payload) > flexfec.MaxPacket {
 		return false
 	}
 	if l.parity == nil {
@@ -106,7 +84,7 @@ func (l *Leg) protect(header, payload []byte, now int64) bool {
 func (l *Leg) sendParity(now int64) {
 	p := l.peer
 	for payload := range l.parity.group.Drain {
-		if !p.ready() || l.parity.stream.Spent() || !l.needsParity(now) || p.out.est.Congested() || !p.out.parity.take(rtp.FixedHeaderLen+len(payload), now) {
+		if !p.ready() || l.parity.stream.Spent() || !l.needsParity(now) || p.out.est.Congested() || !p.out.budget.allows(&p.out.budget.redundancy, now) {
 			p.router.Counters.ParityDropped++
 			continue
 		}
@@ -118,6 +96,7 @@ func (l *Leg) sendParity(now int64) {
 			continue
 		}
 		p.router.Counters.Parity++
+		p.out.budget.redundancy.credit -= int64(len(hdr) + len(payload))
 		l.transmitted(l.fec, l.paritySeq, len(hdr)+len(payload), bwe.NoProbe, now)
 	}
 }

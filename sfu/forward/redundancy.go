@@ -6,6 +6,7 @@ import "github.com/sotto-edge/sotto/sfu/rtcp"
 const (
 	overloadFraction = 26
 	overloadDelay    = 200 * millisecond
+	overloadRate     = 150_000 // an estimate above this shows room
 )
 
 // redundancyBrake suspends RED where it would cause the loss that it answers. It uses receiver reports,
@@ -26,7 +27,7 @@ func (brake *redundancyBrake) checkOverload(l *Leg, b rtcp.ReportBlock, now int6
 	if brake.minRTT == 0 || rtt < brake.minRTT {
 		brake.minRTT = rtt
 	}
-	if rtt > brake.minRTT+overloadDelay && b.FractionLost >= overloadFraction && p.Estimate() < leastRate {
+	if rtt > brake.minRTT+overloadDelay && b.FractionLost >= overloadFraction && p.Estimate() < overloadRate {
 		if now < l.lossyUntil {
 			brake.until = now + redPatience
 		} else if now < brake.until && now > brake.until-redPatience/2 { // the delay has outlasted RED, so it has another cause

@@ -93,9 +93,9 @@ func TestTemporalLayers(t *testing.T) {
 	if ids[0] == 0 || ids[1] == 0 || ids[2] >= ids[0]+ids[1] || k.router.Counters.Recovered == 0 {
 		t.Errorf("packets by layer %v", ids)
 	}
-	for i := len(got) - 40; i < len(got); i++ {
+	for i := len(got) - 15; i < len(got); i++ {
 		p := got[i]
-		k.rig.run(20 * ms)
+		k.rig.run(45 * ms) // within the budget for retransmissions
 		k.c.report(&pionrtcp.TransportLayerNack{SenderSSRC: 1, MediaSSRC: 1001, Nacks: []pionrtcp.NackPair{{PacketID: p.SequenceNumber}}})
 		k.p.carry(k.now) // the receiver goes on to tell of arrivals
 		again := of(k.c.take(), 2001)
