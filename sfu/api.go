@@ -68,7 +68,7 @@ type JoinOptions struct {
 type Publish struct {
 	Source    Source
 	Codec     string // preferred codec in lower case ("vp8", "av1"); empty leaves the choice to the conference
-	Simulcast bool   // several resolutions of one picture, one RID each
+	Simulcast bool   // one RID for each resolution of a camera, or for each frame rate of a screen
 	Muted     bool   // the publication starts muted
 	Encrypted bool   // end to end: no format is offered that the node has to open, and what is recorded is kept as it came
 }
@@ -233,7 +233,7 @@ type Section struct {
 	Track      TrackID   // RecvOnly: the publication that this section is for
 	Codecs     []Codec   // in the order of preference
 	Extensions []Extension
-	RIDs       []string // RecvOnly with simulcast: from the lowest resolution to the highest
+	RIDs       []string // RecvOnly with simulcast, and Inactive after it: from the lowest resolution to the highest
 	SSRC       uint32   // SendOnly
 	RTXSSRC    uint32   // SendOnly; 0: no retransmission stream
 	FECSSRC    uint32   // SendOnly; 0: no FlexFEC stream

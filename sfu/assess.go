@@ -140,9 +140,14 @@ func sampleSent(source Source, last, h *forward.TrackHealth) (quality.Sample, bo
 	default:
 		s.Loss = float64(h.GaveUp-last.GaveUp) / float64(expected)
 	}
-	s.Halvings = float64(max(0, min(h.Wanted, last.Wanted)-h.Live))
+	if source != Screen {
+		s.Halvings = float64(max(0, min(h.Wanted, last.Wanted)-h.Live))
+	}
 	return s, true
 }
+
+// staleScreenDelay is the delay beyond which a shared screen counts as stalled.
+const staleScreenDelay = int64(3 * time.Second)
 
 // sampleReceived is what the node knows of a slot since the last time; false where nothing was to be sent.
 func sampleReceived(k Kind, last, h *forward.LegHealth) (quality.Sample, bool) {
@@ -154,7 +159,7 @@ func sampleReceived(k Kind, last, h *forward.LegHealth) (quality.Sample, bool) {
 		KeyRequests: int(h.KeyRequests - last.KeyRequests), Slower: float64(h.Slower),
 	}
 	switch packets := h.Packets - last.Packets; {
-	case packets == 0:
+	case packets == 0, h.ScreenDelay > staleScreenDelay:
 		s.Stalled = 1
 	case s.Sound: // a report is of more packets than these, and not each time is there a new one
 		s.Loss = float64(h.Fraction) / 256 * min(1, float64(packets)/minLossSample)

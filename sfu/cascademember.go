@@ -45,7 +45,7 @@ func (r *remoteMember) update(m Member) {
 // openPull gives a publication its track, once the publisher has answered.
 func (r *remoteMember) openPull(p *publication, t *MemberTrack) {
 	e, c := r.proxy, r.proxy.conf
-	cfg := forward.TrackConfig{Kind: p.source.Kind(), Codecs: t.Codecs, RIDs: t.RIDs, Muted: p.muted, User: p}
+	cfg := forward.TrackConfig{Kind: p.source.Kind(), Codecs: t.Codecs, RIDs: t.RIDs, Muted: p.muted, User: p, Screen: p.source == Screen}
 	if p.levels = t.Levels; p.source == Microphone && p.levels {
 		cfg.Speaker, cfg.SpeakerID = newEar(e.shard, c), e.speakerID
 	}

@@ -3,6 +3,7 @@ package sfu
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"sort"
 	"sync"
@@ -21,7 +22,7 @@ type Conference struct {
 // ID returns the conference's id.
 func (c *Conference) ID() string { return c.id }
 
-// Join adds an endpoint. Its first offer comes as an event.
+// Join adds an endpoint. Its first offer comes as an event. A participant that has one gets ErrConflict.
 func (c *Conference) Join(ctx context.Context, opts JoinOptions) (*Endpoint, error) {
 	conf, err := c.node.enter(ctx, c.id, true)
 	if err != nil {
@@ -171,7 +172,7 @@ func (c *conference) admit(id ParticipantID, label string, passThrough bool, beg
 		return nil, ErrAway
 	}
 	if _, ok := c.endpoints[id]; ok {
-		return nil, ErrConflict
+		return nil, fmt.Errorf("%w: the participant has already joined", ErrConflict)
 	}
 	if len(c.endpoints) >= c.node.cfg.MaxEndpoints {
 		return nil, ErrTooMany

@@ -145,7 +145,7 @@ func (e *endpoint) publish(p Publish) (TrackID, error) {
 		return "", fmt.Errorf("%w: tracks are fixed by the client's offer", ErrConflict)
 	}
 	if e.findSource(p.Source) != nil {
-		return "", ErrConflict
+		return "", fmt.Errorf("%w: the source is already published", ErrConflict)
 	}
 	if len(e.publications) >= maxPublications {
 		return "", ErrTooMany
@@ -162,7 +162,7 @@ func (e *endpoint) publish(p Publish) (TrackID, error) {
 	}
 	pub := &publication{
 		id: TrackID("t" + token(10)), source: p.Source, codecs: codecs, muted: p.Muted, encrypted: p.Encrypted,
-		simulcast: p.Simulcast && kind == Video && p.Source == Camera,
+		simulcast: p.Simulcast && kind == Video,
 	}
 	if err := e.negotiation.assignSection(pub); err != nil {
 		return "", err
@@ -248,6 +248,7 @@ func (e *endpoint) configureTrack(s answeredSection) forward.TrackConfig {
 	p, as := s.pub, s.answer
 	cfg := forward.TrackConfig{
 		MID: s.mid, Kind: s.kind, Codecs: s.codecs, RTX: as.RTXSSRC, Muted: p.muted, User: p, PassThrough: e.conf.passThrough,
+		Screen: p.source == Screen,
 	}
 	if p.simulcast && len(as.RIDs) > 0 { // lowest first, whatever the answer's order
 		cfg.RIDs = slices.DeleteFunc(slices.Clone(simulcastRIDs), func(rid string) bool { return !slices.Contains(as.RIDs, rid) })

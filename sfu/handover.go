@@ -319,6 +319,9 @@ func captureControl(e *endpoint, es *endpointState) {
 	}
 	for i, s := range e.negotiation.sections {
 		x := &es.Sections[i]
+		if s.wasSimulcast {
+			es.WasSimulcast |= 1 << i
+		}
 		x.MID, x.Kind, x.Source, x.Own, x.Track = s.mid, s.kind, s.source, slices.Index(e.publications, s.pub), -1
 		x.Slot, x.Negotiated, x.Deferred, x.Lost = s.slot != nil, s.negotiated, s.deferred, s.lost
 		if x.Slot && s.slot.track != nil {

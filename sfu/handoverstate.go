@@ -47,25 +47,26 @@ type recordingHandover struct {
 }
 
 type endpointState struct {
-	ID          ParticipantID
-	Label       string
-	Session     transport.SessionID
-	State       State
-	SpeakerID   uint64
-	Circle      string
-	SpeakerRank int // position among the last speakers, from 1; 0: has not spoken
-	Negotiation negotiationState
-	Ranking     int         // index in Rankings
-	Certificate Fingerprint // the server's, as it was offered
-	Transport   []byte      // with SRTP keys
-	Peer        forward.PeerState
-	Own         []publicationState
-	Sections    []sectionState
-	Subscribed  []int
-	Views       []viewState // pinned ones first, in their order
-	Videos      int
-	DTLS        []byte // the record layer, with its keys; empty if data channels are impossible
-	Data        []byte // the open data channels, or a sharedReference
+	ID           ParticipantID
+	Label        string
+	Session      transport.SessionID
+	State        State
+	SpeakerID    uint64
+	Circle       string
+	SpeakerRank  int // position among the last speakers, from 1; 0: has not spoken
+	Negotiation  negotiationState
+	Ranking      int         // index in Rankings
+	Certificate  Fingerprint // the server's, as it was offered
+	Transport    []byte      // with SRTP keys
+	Peer         forward.PeerState
+	Own          []publicationState
+	Sections     []sectionState
+	WasSimulcast uint64 // a bit for each section
+	Subscribed   []int
+	Views        []viewState // pinned ones first, in their order
+	Videos       int
+	DTLS         []byte // the record layer, with its keys; empty if data channels are impossible
+	Data         []byte // the open data channels, or a sharedReference
 
 	clientCredentials
 }

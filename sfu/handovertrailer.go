@@ -21,6 +21,7 @@ type trailerField struct {
 // trailerFields are the fields that this version knows. Add new state here.
 var trailerFields = []trailerField{
 	declareEndpointField(1, false, (*plain.Coder).Bool, func(e *endpointState) *bool { return &e.Peer.Extensions.AudioLacksTransportCC }),
+	declareEndpointField(2, false, plain.Int[uint64], func(e *endpointState) *uint64 { return &e.WasSimulcast }),
 }
 
 // declareEndpointField declares a field with one value for each endpoint.

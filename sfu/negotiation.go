@@ -42,7 +42,10 @@ type section struct {
 	source Source
 	pub    *publication // nil: it receives nothing
 	slot   *slot        // nil: it is not a slot
-	lost   bool         // the data channels ended with a takeover, and the client has been told
+	// wasSimulcast keeps the RIDs in the offers of an inactive section. Without them, Chromium hides an encoding
+	// from its page for good, and still sends it when the section is used again.
+	wasSimulcast bool
+	lost         bool // the data channels ended with a takeover, and the client has been told
 }
 
 func (s *section) isData() bool { return s.kind == 0 }
@@ -73,13 +76,13 @@ func (n *negotiation) assignSection(p *publication) error {
 		p.section = &section{kind: p.source.Kind(), source: p.source}
 		n.addSection(p.section)
 	}
-	p.section.pub = p
+	p.section.pub, p.section.wasSimulcast = p, false
 	return nil
 }
 
 // releaseSection makes the m-section of a publication inactive.
 func (n *negotiation) releaseSection(p *publication) {
-	p.section.pub = nil
+	p.section.pub, p.section.wasSimulcast = nil, p.simulcast
 	n.renegotiateSection(p.section)
 }
 
@@ -128,6 +131,8 @@ func (s *section) describe(cname string, maxMessageSize int) Section {
 		if s.pub.simulcast {
 			d.RIDs = simulcastRIDs
 		}
+	} else if s.wasSimulcast {
+		d.RIDs = simulcastRIDs
 	}
 	return d
 }

@@ -52,3 +52,15 @@ func TestNegotiation(t *testing.T) {
 		}
 	}
 }
+
+func TestInactiveSectionKeepsItsRIDs(t *testing.T) {
+	for _, simulcast := range []bool{true, false} {
+		var n negotiation
+		screen := &publication{source: Screen, simulcast: simulcast}
+		must.Succeed(t, n.assignSection(screen))
+		n.releaseSection(screen)
+		if offer, _ := n.createOffer("cname", 0); offer.Sections[0].Direction != Inactive || (len(offer.Sections[0].RIDs) > 0) != simulcast {
+			t.Errorf("simulcast %v: %+v", simulcast, offer.Sections[0])
+		}
+	}
+}

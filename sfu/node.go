@@ -47,7 +47,7 @@ import (
 var (
 	ErrClosed           = errors.New("sfu: closed")
 	ErrNotFound         = errors.New("sfu: no such track or endpoint")
-	ErrConflict         = errors.New("sfu: source is already published")
+	ErrConflict         = errors.New("sfu: conflict")
 	ErrAway             = errors.New("sfu: conference is owned by another node")
 	ErrStaleOffer       = errors.New("sfu: answer is not for the outstanding offer")
 	ErrBadAnswer        = errors.New("sfu: answer does not match the offer")

@@ -53,7 +53,7 @@ type ear struct {
 // What control is told of a microphone that has fallen silent, and when activity is a beginning again.
 const (
 	earTail = int64(500 * time.Millisecond)
-	earRest = int64(time.Second)
+	earRest = earTail
 )
 
 func newEar(s *shard, c *conference) *ear { return &ear{shard: s, conf: c, active: math.MinInt64 / 2} }

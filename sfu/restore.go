@@ -104,6 +104,7 @@ func (t *takeover) addEndpoint(es *endpointState, sessions map[transport.Session
 	for i := range es.Sections {
 		x := &es.Sections[i]
 		sec := section{mid: x.MID, kind: x.Kind, ssrc: x.Leg.SSRC, negotiated: x.Negotiated, deferred: x.Deferred, source: x.Source, lost: x.Lost}
+		sec.wasSimulcast = es.WasSimulcast>>i&1 != 0
 		if x.Slot {
 			s := e.addSlot(sec, pairs[x.Kind])
 			s.rtx, s.fec, s.codecs = x.Leg.RTX, x.Leg.FEC, x.Leg.Codecs
@@ -172,7 +173,7 @@ func (t *takeover) restorePeers(s *shard, es []*endpoint, now int64) error {
 			if !r.state.Own[i].Open {
 				continue
 			}
-			cfg := forward.TrackConfig{User: p}
+			cfg := forward.TrackConfig{User: p, Screen: p.source == Screen}
 			if p.source == Microphone {
 				cfg.Speaker, cfg.SpeakerID = newEar(s, t.conf), e.speakerID
 			}

@@ -15,7 +15,7 @@ import (
 var roomFields = slices.Concat(
 	guardFields, applicationFields, colleagueFields, chatFields, pollFields, historyFields,
 	resumeFields, rejoinFields, callResumptionFields, callerVideoFields, starterFields, accessFields,
-	mergeFields, ownerFields, encryptionFields, connectorFields, fallbackFields, viewerLinkFields,
+	mergeFields, ownerFields, encryptionFields, connectorFields, fallbackFields, viewerLinkFields, codecFields,
 )
 
 const (

@@ -23,7 +23,7 @@ var checkpointFields = map[string]string{
 	"signaling.eventLog":            "last kept bytes events step stepSeq |",
 	"signaling.replyCache":          "frames order bytes forgotten |",
 	"signaling.replied":             "id after |",
-	"signaling.Principal":           "Room Role Name ID Account Domain Metadata admitted pass telephone application credential resumption wrapsV2 callMember rejoinedWith | rejoined",
+	"signaling.Principal":           "Room Role Name ID Account Domain Metadata admitted pass telephone application credential resumption decodesAV1 wrapsV2 callMember rejoinedWith | rejoined",
 	"signaling.callResumption":      "supported | predecessor replacing",
 	"signaling.callerVideo":         "report |",
 	"wire.CallerVideo":              "Codecs MaxPixels MaxBitrate Problem |",

@@ -111,7 +111,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 		s.exit(room)
 		return refusal
 	}
-	p.callMember, p.wrapsV2 = r.CallMember, declaresViewersV2(r)
+	p.callMember, p.wrapsV2, p.decodesAV1 = r.CallMember, declaresViewersV2(r), declaresAV1(r)
 	p.resumeAdmission(room, r)
 	if p.telephone.is || p.rejoined {
 		p.resumption.replacing = endPreviousSessions(room, p)
@@ -499,7 +499,7 @@ func (sess *Session) describe() wire.Participant {
 		Withheld: sess.room.encryption.fallback.withheld[sess], Subject: sess.principal.getSubject(), ArchivesSince: sess.room.chat.archivers[sess],
 		Colleague: sess.room.admission.getColleagueRules().includes(sess.principal.Account, sess.principal.Domain), CallMember: sess.principal.callMember,
 		Authenticated: sess.principal.isAuthenticatedTelephone(), Video: sess.media.video.report, ReadsCaptions: sess.captions.reads != "",
-		NonMember: sess.room.admission.owner.isOutsider(&sess.principal),
+		NonMember: sess.room.admission.owner.isOutsider(&sess.principal), DecodesAV1: sess.principal.decodesAV1,
 	}
 	if sess.principal.telephone.sponsor != "" {
 		p.Connector = wire.ConnectorTelephone

@@ -79,6 +79,7 @@ type Principal struct {
 	telephone telephone
 
 	resumption callResumption
+	decodesAV1 bool   // the client has declared that it decodes encrypted AV1
 	wrapsV2    bool   // the client can wrap keys for a viewer link of version 2
 	callMember string // see wire.Join.CallMember
 

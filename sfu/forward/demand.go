@@ -58,7 +58,7 @@ func (l *Leg) useful(pixels uint32) int {
 		return 0
 	}
 	for i := range t.layers {
-		if 10*uint64(t.pixelsOf(i)) >= 7*uint64(pixels) {
+		if !t.screen && 10*uint64(t.pixelsOf(i)) >= 7*uint64(pixels) {
 			return i
 		}
 	}
@@ -68,6 +68,9 @@ func (l *Leg) useful(pixels uint32) int {
 // pixelsOf is the size of a layer's pictures. Where key frames did not say it, each layer is taken to be twice as wide as the one
 // below, and the highest one that was ever received to be the picture as it was captured.
 func (t *Track) pixelsOf(i int) uint32 {
+	if t.screen {
+		return t.getScreenPixels()
+	}
 	i = min(i, max(t.sizes-1, 0))
 	for d := range t.layers {
 		if j := i + d; j < len(t.layers) && t.layers[j].pixels != 0 {

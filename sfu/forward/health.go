@@ -19,6 +19,8 @@ type LegHealth struct {
 	// PathLoss is the fraction of all packets to the peer that congestion feedback reported lost in the
 	// last second. Unlike Lost, it excludes packets that never reached this node.
 	PathLoss float64
+	// ScreenDelay is how long the oldest packet of a shared screen has waited for the link, in nanoseconds.
+	ScreenDelay int64
 }
 
 // Health returns the figures of the leg.
@@ -44,6 +46,9 @@ func (l *Leg) Health(now int64) LegHealth {
 		return h
 	}
 	h.Due = true
+	if queue := &l.peer.out.pace.slides; l.slides && l.waits > 0 {
+		h.ScreenDelay = now - queue.queue[queue.head].at
+	}
 	current := l.sel.Current()
 	for i, y := range t.layers {
 		if !y.live(now) {

@@ -228,7 +228,7 @@ func (l *Leg) forward(from *Layer, now int64) {
 			continue
 		}
 		v, stamp := l.choose(from, p, now)
-		if atOnce || v == layer.Drop && l.waits == 0 || l.peer.out.pace.open(l, now) {
+		if atOnce || v == layer.Drop && (l.waits == 0 || !l.beginning && !l.shows(from)) || l.peer.out.pace.open(l, now) {
 			l.apply(from, p, v, stamp, now)
 			continue
 		}
@@ -435,7 +435,7 @@ func (l *Leg) resend(seq uint16, now int64) {
 		r.Counters.RetransmitMissed++
 		return // of the pictures before a key frame none is missed; and who asks for more than was sent is no receiver
 	}
-	if !l.peer.out.pace.spares(now) {
+	if !l.peer.out.mayRetransmit(now) {
 		r.Counters.RetransmitHeld++
 		l.later(number, now)
 		return
@@ -448,7 +448,8 @@ func (l *Leg) resend(seq uint16, now int64) {
 // repairNow sends what was asked for.
 func (l *Leg) repairNow(number, now int64) bool {
 	r := l.peer.router
-	if !l.again(number, 0, bwe.NoProbe, now) {
+	size := l.again(number, 0, bwe.NoProbe, now)
+	if size == 0 {
 		r.Counters.RetransmitMissed++
 		if from := l.beyondRepair(number); from != nil {
 			from.wantKey(now)
@@ -462,6 +463,8 @@ func (l *Leg) repairNow(number, now int64) bool {
 	r.Counters.Retransmitted++
 	l.resends++
 	l.peer.out.repairs--
+	l.peer.out.budget.bytes += size
+	l.peer.out.budget.retransmissions.credit -= int64(size)
 	return true
 }
 
@@ -481,27 +484,31 @@ func (l *Leg) beyondRepair(number int64) *Layer {
 
 // again sends a packet of the history once more, over the retransmission stream (RFC 4588). Without one it cannot be: the same
 // index may not be sealed twice, and the header has changed since. One shorter than least is passed over.
-func (l *Leg) again(number int64, least int, probe bwe.ProbeID, now int64) bool {
+// It returns the size that was sent, or 0.
+func (l *Leg) again(number int64, least int, probe bwe.ProbeID, now int64) int {
 	r := l.peer.router
 	sp := l.num.find(number)
 	if sp == nil || sp.layer == nil || l.repair == nil || sp.layer.ring == nil || sp.layer.id != sp.id || l.track == nil || l.repair.Spent() {
-		return false
+		return 0
 	}
 	if isShed(l) {
-		return false
+		return 0
 	}
 	if sp.parameterSets {
-		return least == 0 && resendParameterSets(l, sp, now)
+		if least > 0 || !resendParameterSets(l, sp, now) {
+			return 0
+		}
+		return maxHeader // the sets are short
 	}
 	buf := sp.layer.ring.Get(number - sp.offset)
 	var h rtp.Header
 	if buf == nil || len(buf.Bytes()) < least || !h.Parse(buf.Bytes()) {
-		return false
+		return 0
 	}
 	codec, _ := sp.layer.track.up.codec(h.PayloadType) // the leg may show something else by now
 	m, ok := l.codec(codec)
 	if !ok || m.RTX == 0 {
-		return false
+		return 0
 	}
 	p := newPacket(buf, &h, number, codec, &sp.layer.peer.ext)
 	b := buf.Bytes()[h.HeaderLen-rtp.OSNLen:]
@@ -528,13 +535,13 @@ func (l *Leg) again(number int64, least int, probe bwe.ProbeID, now int64) bool 
 	patch.Undo(payload)
 	if err != nil {
 		r.Counters.SendErrors++
-		return false
+		return 0
 	}
 	id := l.transmitted(l.rtx, l.repairSeq, len(hdr)+len(b), probe, now)
 	if now < l.lossyUntil && probe == bwe.NoProbe {
 		l.copied(id, number, now)
 	}
-	return true
+	return len(hdr) + len(b)
 }
 
 // Close frees the leg and takes it from its receiver.

@@ -34,7 +34,7 @@ func NewMirror(origin *Track, here *Router, down, up *Link, muted bool) *Mirror 
 	p := &Peer{router: here, mirror: m, timer: -1}
 	m.track = p.NewTrack(TrackConfig{
 		MID: origin.up.mid, Kind: origin.kind, Codecs: origin.up.codecs, RIDs: origin.up.rids, Muted: muted, User: origin.User,
-		PassThrough: origin.passThrough,
+		PassThrough: origin.passThrough, Screen: origin.screen,
 	})
 	m.track.setCodec(origin.Codec())
 	return m
@@ -151,7 +151,7 @@ func (m *Mirror) asked(p *parcel, now int64) {
 	m.handleFeedback(p.data[:p.size], now)
 }
 
-// handleFeedback serves the PLIs and NACKs of the mirror.
+// handleFeedback serves the PLIs, NACKs and receiver reports of the mirror.
 func (m *Mirror) handleFeedback(compound []byte, now int64) {
 	it := rtcp.NewIterator(compound)
 	for it.Next() {
@@ -160,6 +160,11 @@ func (m *Mirror) handleFeedback(compound []byte, now int64) {
 			continue
 		}
 		switch {
+		case it.Type() == rtcp.TypeReceiverReport:
+			report, _ := rtcp.ParseReceiverReport(it.Packet)
+			for b := range report.Blocks.All {
+				l.track.noteListenerLoss(b.FractionLost, now)
+			}
 		case it.Type() == rtcp.TypePayloadFeedback && it.Format() == rtcp.FormatPLI:
 			l.wantKey(now)
 		case it.Type() == rtcp.TypeTransportFeedback && it.Format() == rtcp.FormatNACK && l.ring != nil:

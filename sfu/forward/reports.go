@@ -125,6 +125,9 @@ func (p *Peer) onReportBlocks(blocks rtcp.ReportBlocks, now int64) {
 		} else if b.FractionLost >= redFraction && (l.kind == rtp.KindAudio || !l.peer.out.overflowed(now)) {
 			l.lossyUntil = now + redPatience
 		}
+		if _, hasRED := l.codec(rtp.RED); l.kind == rtp.KindAudio && !hasRED && l.track != nil {
+			l.track.noteListenerLoss(b.FractionLost, now)
+		}
 		if l.kind == rtp.KindVideo {
 			n := int(l.packets - l.reported)
 			l.reported = l.packets
@@ -356,6 +359,7 @@ func (p *Peer) sendReports(now int64) bool {
 	for i := range p.in {
 		if in := &p.in[i]; !in.repair && in.layer.bound && n < len(blocks) && !in.layer.silence.goesOn(in.layer.packets) {
 			blocks[n] = in.layer.reception.Block(now)
+			blocks[n].FractionLost = max(blocks[n].FractionLost, in.layer.track.listenerLoss.getFraction(now))
 			n++
 		}
 	}

@@ -26,9 +26,6 @@ const (
 	// openingRate is what may leave all the same while it settles: without something sent nothing becomes known.
 	startRate   = 600_000
 	openingRate = 2_000_000
-
-	// leastRate is what every link is taken to carry: to leave out what costs so little helps nobody.
-	leastRate = 150_000
 )
 
 // sender is what is known of the link to one peer, and what is done about it. A peer that says nothing of its link is sent at once
@@ -48,13 +45,14 @@ type sender struct {
 
 	heldReports int // since video began to wait for a queue to drain
 
-	parity allowance
-	brake  redundancyBrake
-	probes uint8   // packets of the history that the last probes have used
-	losses tally   // of pictures, by receiver reports
-	held   []echo  // repairs that wait for room, the oldest first
-	echoes []echo  // what goes a second time, the next one first
-	copies *copies // what left last on a link that loses much, else nil
+	budget      repairBudget
+	sendsParity bool
+	brake       redundancyBrake
+	probes      uint8   // packets of the history that the last probes have used
+	losses      tally   // of pictures, by receiver reports
+	held        []echo  // repairs that wait for room, the oldest first
+	echoes      []echo  // what goes a second time, the next one first
+	copies      *copies // what left last on a link that loses much, else nil
 }
 
 // tally adds up what receiver reports say of several streams: of one alone they are of few packets, and few are lost by chance.
@@ -230,6 +228,9 @@ func (p *Peer) sendPaced(now int64) {
 		if !ok {
 			return
 		}
+		if x.leg.slides && x.verdict != layer.Drop {
+			p.out.slowScreen(len(x.p.buf.Bytes()))
+		}
 		p.release(&x, now)
 	}
 }
@@ -295,7 +296,7 @@ func (l *Leg) probe(id bwe.ProbeID, now int64) bool {
 	l.peer.router.Counters.Probes++
 	for i := range int64(4) { // many small ones would cost the receiver more than they show
 		number := l.num.highest - (int64(l.peer.out.probes)+i)%32
-		if l.again(number, 2*len(padding), id, now) {
+		if l.again(number, 2*len(padding), id, now) > 0 {
 			return true
 		}
 	}
@@ -358,10 +359,8 @@ func (p *Peer) adapt(now int64) {
 		} else {
 			s.Pixels, s.Screen, s.Pinned, s.Speaker = l.view.Pixels, l.view.Screen, l.view.Pinned, l.view.Speaker
 			l.candidates(now)
-			if l.slides && l.waits > 0 { // it can take longer: that is no reason to stop the others
-				for i := range r.offers[from:] {
-					r.offers[from+i].Rate = min(r.offers[from+i].Rate, budget/2)
-				}
+			if l.view.Screen {
+				l.adjustScreenOffers(r.offers[from:], r.targets[from:], budget)
 			}
 			sent := l.sel.Target() // perhaps with fewer temporal layers than were chosen, see below
 			for i, t := range r.targets[from:] {
@@ -385,7 +384,8 @@ func (p *Peer) adapt(now int64) {
 	if r.reduction > 0 || p.reduction > 0 {
 		findLimit(p).restrictStreams(r.streams)
 	}
-	a := bwe.Allocate(budget, r.streams, r.choice[:len(r.streams)])
+	p.out.est.SetFloor(sumLowestRates(r.streams))
+	a := bwe.Allocate(p.out.budget.reserveRetransmissions(budget, now), r.streams, r.choice[:len(r.streams)])
 	draining := p.out.est.Draining()
 	// While the link settles some more is shown than it is known to carry; later on one picture, if it is not much too large, rather
 	// than none.
@@ -402,7 +402,7 @@ func (p *Peer) adapt(now int64) {
 		o.leg.fresh = false
 		c := r.choice[i]
 		if lowest := r.offers[o.from].Rate; c < 0 && r.streams[i].Pixels > 0 &&
-			(!settled && a.Used < openingRate || shown == 0 && 4*lowest < 5*budget || a.Used+lowest <= leastRate) {
+			(!settled && a.Used < openingRate || shown == 0 && 4*(a.Used+lowest) < 5*budget) {
 			c = 0
 			a.Used += min(lowest, openingRate/4) // it may not be known yet
 			shown++
@@ -427,8 +427,21 @@ func (p *Peer) adapt(now int64) {
 		}
 		o.leg.sel.SetTarget(t)
 	}
-	p.out.est.Want(cmp.Or(a.Need, p.allowParity(budget, a.Used, now)), now)
+	if p.out.budget.divide(budget, a.Used, settled); a.Need > 0 {
+		a.Need += uint64(p.out.budget.rate)
+	}
+	p.out.est.Want(cmp.Or(a.Need, p.allowParity(a.Used, now)), now)
 	clear(r.offered)
+}
+
+// sumLowestRates returns the bitrate of the audio and the lowest layer of each visible video.
+func sumLowestRates(streams []bwe.Stream) (sum uint64) {
+	for i := range streams {
+		if s := &streams[i]; s.Audio || s.Pixels > 0 {
+			sum += s.Candidates[0].Rate
+		}
+	}
+	return sum
 }
 
 // budget is what the peer may be sent, in bit/s, and whether that rests on more than a guess.

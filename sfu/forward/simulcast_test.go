@@ -15,8 +15,12 @@ import (
 
 // camera adds a simulcast track with its three streams, which name themselves in their first packets only.
 func (c *client) camera(ssrc uint32) (*forward.Track, []*source) {
+	return c.publishSimulcast(ssrc, false)
+}
+
+func (c *client) publishSimulcast(ssrc uint32, screen bool) (*forward.Track, []*source) {
 	rids := []string{"q", "h", "f"}
-	t := c.peer.NewTrack(forward.TrackConfig{MID: "1", Kind: rtp.KindVideo, Codecs: []forward.CodecMap{vp8}, RIDs: rids})
+	t := c.peer.NewTrack(forward.TrackConfig{MID: "1", Kind: rtp.KindVideo, Codecs: []forward.CodecMap{vp8}, RIDs: rids, Screen: screen})
 	var out []*source
 	for i, rid := range rids {
 		s := c.source(ssrc+uint32(i), ssrc+100+uint32(i), vp8, element{1, []byte("1")}, element{2, []byte(rid)})

@@ -26,6 +26,8 @@ type TrackConfig struct {
 	SSRCs  []uint32 // streams named in the answer, in the order of RIDs
 	RTX    uint32   // retransmission stream of SSRCs[0] named in the answer; 0: none
 	Muted  bool
+	// Screen marks a shared screen, whose simulcast layers have one size and differ in frame rate.
+	Screen bool
 	// PassThrough marks a double-encrypted track (RFC 8723). It has exactly one SSRC, and its legs must have the same.
 	PassThrough bool
 	// InspectH264 is for H.264 from encoders, which need not repeat their parameter sets; see h264.go. ParameterSets are the NAL units
@@ -58,6 +60,7 @@ type Track struct {
 	live  bool
 
 	passThrough bool // see passthrough.go
+	screen      bool // see screen.go
 
 	h264 *h264Track // nil unless the track's H.264 is inspected
 
@@ -72,6 +75,8 @@ type Track struct {
 	sizes     int   // layers that have been received at some time, those below included
 	demand    int   // the highest layer that is of use to anybody, as its publisher was told
 	lowerAt   int64 // when it is to be told that less will do; 0: it is not
+
+	listenerLoss listenerLoss
 }
 
 // uplink is what the publisher's section promised.
@@ -106,7 +111,7 @@ func (u *uplink) repairOf(pt uint8) (uint8, bool) {
 func (p *Peer) NewTrack(cfg TrackConfig) *Track {
 	n := max(1, min(len(cfg.RIDs), MaxLayers))
 	t := &Track{User: cfg.User, peer: p, kind: cfg.Kind, muted: cfg.Muted, speaker: cfg.Speaker, speakerID: cfg.SpeakerID}
-	t.passThrough = cfg.PassThrough
+	t.passThrough, t.screen = cfg.PassThrough, cfg.Screen
 	t.up = uplink{mid: cfg.MID, codecs: cfg.Codecs, rids: cfg.RIDs, ssrcs: cfg.SSRCs, rtx: cfg.RTX}
 	if len(cfg.Codecs) > 0 {
 		t.setCodec(cfg.Codecs[0].Codec)
@@ -328,6 +333,9 @@ func (l *Layer) bind(ssrc uint32) {
 // live says whether the layer is being received. It is not when it has been silent for so many pictures of a layer below it: that
 // is known sooner than by time alone, which must allow for the few pictures a second of a screen.
 func (l *Layer) live(now int64) bool {
+	if l.track.screen {
+		return l.isScreenLive(now)
+	}
 	silent := now - l.lastAt
 	return l.bound && l.lastAt != 0 && silent < layerTimeout && (l.behind < layerBehind || silent < layerSilence)
 }

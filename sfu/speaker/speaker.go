@@ -11,7 +11,8 @@
 //   - A participant enters the ranking with the first packet of speech and stays for a while after
 //     the last, so that words are not clipped.
 //   - When more participants speak than can be forwarded, one overtakes another only by being
-//     clearly louder or when the other pauses.
+//     clearly louder or when the other pauses. The place of one who has paused is taken with the
+//     first packet, so that the first syllable is heard.
 //   - The detector allocates only when a new participant starts to speak.
 //
 // Levels and times are passed in; the package reads no clock and parses no packets. It trusts the
@@ -189,10 +190,10 @@ func (d *Detector) contest(now int64) {
 	})
 	for j := 1; j < len(d.floor); j++ {
 		m := &d.members[d.index[d.floor[j]]]
-		if !m.proven || m.yields(now) {
+		if m.yields(now) {
 			continue
 		}
-		patient := now-m.began >= takeover
+		patient := m.proven && now-m.began >= takeover
 		// The one to change places with: who has paused, or else who is the least loud, the last of equals.
 		weakest, by := -1, float32(0)
 		for i := range min(j, contested) {

@@ -219,12 +219,15 @@ func TestHeard(t *testing.T) {
 		{"a third that is clearly louder comes before the quieter", []talk{speech(1, 0, 4900, 30), speech(2, 100, 4900, 45), speech(3, 1000, 4900, 25)}, []placed{
 			{0, []uint64{1}}, {100, []uint64{1, 2}}, {1500, []uint64{1, 3}},
 		}, []int64{0, 100, 1150}},
+		{"the place of one who has paused is taken with the first packet", []talk{speech(1, 0, 600, 30), speech(2, 700, 1300, 30), speech(3, 1400, 2000, 30)}, []placed{
+			{0, []uint64{1}}, {700, []uint64{1, 2}}, {1400, []uint64{2, 3}}, {2900, []uint64{3}}, {3600, nil},
+		}, []int64{0, 700, 1400, 2600, 3300}},
 		{"a door slams into two speeches", []talk{speech(1, 0, 4900, 30), speech(2, 100, 4900, 45), {id: 3, from: 1000, to: 1080, level: 0}}, []placed{
 			{0, []uint64{1}}, {100, []uint64{1, 2}},
 		}, nil},
 		{"a noise that has a place gives it up at once", []talk{{id: 1, from: 1000, to: 1060, level: 0}, speech(2, 900, 4900, 40), speech(3, 1500, 4900, 40)}, []placed{
-			{900, []uint64{2}}, {1000, []uint64{1, 2}}, {1640, []uint64{2, 3}},
-		}, []int64{900, 1000, 1600}},
+			{900, []uint64{2}}, {1000, []uint64{1, 2}}, {1500, []uint64{2, 3}},
+		}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var d speaker.Detector

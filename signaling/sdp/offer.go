@@ -154,7 +154,7 @@ func (w *writer) section(o *sfu.Offer, s *sfu.Section, tagged bool) {
 		w.line("a=extmap:", itoa(e.ID), " ", e.URI)
 	}
 	switch s.Direction {
-	case sfu.RecvOnly:
+	case sfu.RecvOnly, sfu.Inactive:
 		w.simulcast(s.RIDs)
 	case sfu.SendOnly:
 		w.stream(s)

@@ -256,6 +256,8 @@ type Participant struct {
 	Colleague bool `json:"colleague,omitempty"`
 	// In the room of a space: the participant is not signed in as one of its members.
 	NonMember bool `json:"nonMember,omitempty"`
+	// Whether the client has declared the feature "av1".
+	DecodesAV1 bool `json:"decodesAv1,omitempty"`
 	// Application-defined metadata from the join token.
 	Metadata string `json:"metadata,omitempty"`
 	// The user's ID in the application that signed the join token.

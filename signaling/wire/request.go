@@ -28,7 +28,8 @@ type Join struct {
 	// For a host without e2ee in a guarded room: the user accepts that the meeting falls back to
 	// hop-by-hop encryption. Otherwise the host waits in the lobby.
 	Unencrypted bool `json:"unencrypted,omitempty"`
-	// Extensions of end-to-end encryption that the client supports, as in its MLS credential.
+	// Extensions of end-to-end encryption that the client supports, as in its MLS credential, and
+	// "av1" if it has decoded encrypted AV1 in a test.
 	Features []string `json:"features,omitempty" limit:"16 items"`
 	// URI of the KMS resource that keys a PERC meeting (RFC 8723), for native clients. Excludes e2ee.
 	PERC string `json:"perc,omitempty" limit:"400 bytes"`
@@ -64,7 +65,8 @@ type Publication struct {
 	// Preferred codec: "opus" for audio; "vp8", "vp9", "h264" or "av1" for video. If omitted, the
 	// server chooses.
 	Codec string `json:"codec,omitempty" limit:"16 characters"`
-	// Send three simulcast layers. Video only.
+	// Send up to three simulcast layers, the lowest first. Video only. A camera's layers differ in size,
+	// and a screen's in frame rate.
 	Simulcast bool `json:"simulcast,omitempty"`
 	// Start muted.
 	Muted bool `json:"muted,omitempty"`
@@ -98,7 +100,7 @@ type Unsubscribe struct {
 type View struct {
 	// The tracks whose rendering has changed.
 	Views []TrackView `json:"views" limit:"64 items"`
-	// Maximum number of video tracks to receive at once; unchanged if omitted. The server also
+	// Maximum number of video tracks to receive at once; unchanged if omitted or 0. The server also
 	// applies its own limit, and selects the tracks.
 	Videos int `json:"videos,omitempty"`
 }

@@ -1,0 +1,152 @@
+package forward_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/lab/accesslink"
+)
+
+var varyingRates = []float64{3000, 2200, 1400, 900, 1600, 2600, 1800, 700, 500, 1100, 2000, 3500, 1500, 800, 2400}
+
+// The link changes during a call. Each bound is for the mean of the seeds.
+func TestCommonLinks(t *testing.T) {
+	for name, c := range map[string]struct {
+		link                   accesslink.Profile
+		download               bool
+		cameras                int
+		frozen, dropped, layer float64
+	}{
+		"policer":                   {link: accesslink.Profile{Police: 850, Bucket: 30_000}, frozen: 0.08, dropped: 0.12, layer: 0.8},
+		"download, deep buffer":     {link: newBottleneck(5000, 700), download: true, frozen: 0.15, dropped: 0.05},
+		"download, short buffer":    {link: newBottleneck(5000, 200), download: true, frozen: 0.1, dropped: 0.05, layer: 0.8},
+		"download, gallery":         {link: newBottleneck(5000, 700), download: true, cameras: 5, frozen: 0.25, dropped: 0.05},
+		"varying rate":              {link: accesslink.Profile{Rates: varyingRates, Step: 1000, Buffer: 200_000}, frozen: 0.04, layer: 0.9},
+		"Wi-Fi":                     {link: accesslink.Profile{Rates: []float64{20_000}, Jitter: 15, Stall: 120, StallPeriod: 4000}, frozen: 0.02, layer: 1.8},
+		"5 % loss":                  {link: accesslink.Profile{Loss: 0.05}, frozen: 0.01, dropped: 0.07, layer: 1.9},
+		"15 % loss":                 {link: accesslink.Profile{Loss: 0.15}, frozen: 0.05, dropped: 0.17, layer: 1.6},
+		"room for the lowest layer": {link: newBottleneck(190, 300), frozen: 0.1, dropped: 0.1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var mean outcome
+			seeds := max(limitRuns[uint64](12), 3)
+			for seed := range seeds {
+				n := newNetwork(t, seed, (20+int64(seed%3)*5)*ms)
+				for range max(c.cameras, 1) {
+					n.addCamera()
+				}
+				n.play(5*sec + int64(seed)*35*ms)
+				if n.setLink(c.link); c.download {
+					n.startDownload(seed%4 != 3)
+				}
+				o := n.measure(25 * sec)
+				t.Logf("seed %d: %v", seed, o)
+				mean.frozen, mean.dropped, mean.layer = mean.frozen+o.frozen/float64(seeds), mean.dropped+o.dropped/float64(seeds), mean.layer+o.layer/float64(seeds)
+			}
+			if t.Logf("mean: %v", mean); mean.frozen > c.frozen || mean.dropped > c.dropped || mean.layer < c.layer {
+				t.Errorf("want frozen under %v, dropped under %v, and at least layer %v", c.frozen, c.dropped, c.layer)
+			}
+		})
+	}
+}
+
+// drawLink returns a link on which audio and the lowest layer fit, and whether a download shares it.
+func drawLink(random *rand.Rand) (link accesslink.Profile, download bool) {
+	draw := func(low, high float64) float64 { return math.Round(low * math.Pow(high/low, random.Float64())) }
+	switch random.IntN(3) {
+	case 0:
+		link = accesslink.Profile{Police: draw(250, 3000), Bucket: draw(8000, 250_000)}
+	case 1:
+		link = newBottleneck(draw(250, 8000), draw(100, 1500))
+	default:
+		link, download = newBottleneck(draw(1500, 20_000), draw(50, 1000)), true
+	}
+	if random.IntN(3) == 0 {
+		link.Loss = draw(1, 5) / 100
+	}
+	return link, download
+}
+
+// The sender never keeps sending far more than the link delivers, and video keeps moving wherever audio and
+// the lowest layer fit.
+func TestRandomLinks(t *testing.T) {
+	for seed := range max(limitRuns[uint64](150), 12) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		link, download := drawLink(random)
+		oneWay := (5 + random.Int64N(55)) * ms
+		n := newNetwork(t, seed, oneWay)
+		n.addCamera()
+		n.play(random.Int64N(2) * 5 * sec) // the link is there from the start, or appears later
+		if n.setLink(link); download {
+			n.startDownload(seed%4 != 3)
+		}
+		n.play(5 * sec)
+		o := n.measure(25 * sec)
+		description := fmt.Sprintf("seed %d: rate %v, buffer %v, policer %v/%v, loss %v, RTT %d ms, download %v: %v",
+			seed, link.Rates, link.Buffer, link.Police, link.Bucket, link.Loss, 2*oneWay/ms, download, o)
+		if o.excess > 1.8 || o.dropped > 0.15 || o.frozen > 0.2 {
+			t.Error(description)
+		} else {
+			t.Log(description)
+		}
+	}
+}
+
+func TestScreenKeepsUp(t *testing.T) {
+	for _, c := range []struct {
+		rate       float64
+		layer      float64
+		longestLag int64
+	}{{600, 0, 4 * sec}, {1000, 0, 3 * sec}, {1500, 0, 3 * sec}, {2200, 0, 4 * sec}, {4000, 0.9, 1500 * ms}, {20_000, 1, 1500 * ms}} {
+		for name, period := range map[string]int64{"scrolling": 6 * sec, "video": 0} {
+			t.Run(fmt.Sprintf("%s at %v kbit/s", name, c.rate), func(t *testing.T) {
+				n := newNetwork(t, 1, 25*ms)
+				started := false
+				n.addScreen(40_000, func() bool { return started && (period == 0 || n.now%period < period/2) })
+				n.setLink(newBottleneck(c.rate, 300))
+				n.play(8 * sec)
+				started = true
+				o := n.measure(30 * sec)
+				if t.Log(o); o.longestLag > c.longestLag || o.layer < c.layer-0.01 || o.keyFrames > 1 || o.delay > int64(100_000/c.rate+45)*ms {
+					t.Errorf("want a lag under %d ms, at least layer %v, at most one key frame, and a short queue", c.longestLag/ms, c.layer)
+				}
+			})
+		}
+	}
+}
+
+// Each attempt to show video costs a key frame, for every other viewer of that layer too.
+func TestLinkBelowTheLowestLayer(t *testing.T) {
+	for rate, keyFrames := range map[float64]int{100: 8, 150: 4} {
+		n := newNetwork(t, 1, 25*ms)
+		n.addCamera()
+		n.play(5 * sec)
+		n.setLink(newBottleneck(rate, 300))
+		if o := n.measure(20 * sec); o.keyFrames > keyFrames || o.dropped > 0.2 {
+			t.Errorf("%v kbit/s: %v", rate, o)
+		} else {
+			t.Log(rate, o)
+		}
+	}
+}
+
+// Nothing passes in either direction, as during a change of network.
+func TestVideoReturnsAfterAnOutage(t *testing.T) {
+	for _, outage := range []int64{50 * ms, 75 * ms, 100 * ms, 150 * ms, 190 * ms, 250 * ms, 400 * ms, sec, 3 * sec, 8 * sec} {
+		n := newNetwork(t, 1, 25*ms)
+		n.addCamera()
+		n.play(5 * sec)
+		n.setLink(accesslink.Profile{Loss: 1})
+		for range outage / step {
+			n.feedback = nil
+			n.play(step)
+		}
+		n.setLink(accesslink.Profile{Rates: []float64{20_000}})
+		first, later := n.measure(4*sec), n.measure(2*sec)
+		if t.Log(outage/ms, first, later); first.frozen > 0.25 || later.layer < 1.9 {
+			t.Errorf("after %d ms, want video within a second, and the top layer within four", outage/ms)
+		}
+	}
+}
