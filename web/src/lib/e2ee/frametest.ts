@@ -11,7 +11,8 @@ const maxFrames = 400;
 /** The test has failed if none of this many encoded frames is decrypted and decoded. */
 const maxLostFrames = 120;
 
-export async function testFrames(signal: AbortSignal): Promise<FrameTestResult> {
+export async function testFrames(signal: AbortSignal, mimeType = 'video/VP8'): Promise<FrameTestResult> {
+  if (![RTCRtpSender, RTCRtpReceiver].every((side) => listCodecs(side, mimeType).length > 0)) return 'unknown';
   const [sending, receiving] = [new RTCPeerConnection(frameCryptoConfiguration), new RTCPeerConnection(frameCryptoConfiguration)];
   const canvas = Object.assign(document.createElement('canvas'), { width: 160, height: 120 });
   const context = canvas.getContext('2d')!;
@@ -25,7 +26,7 @@ export async function testFrames(signal: AbortSignal): Promise<FrameTestResult> 
   try {
     await frames.addEpoch({ epoch: 0, baseKey: crypto.getRandomValues(new Uint8Array(16)), ownLeaf: 0, senders: new Map([[0, 'self-test']]) });
     await frames.setSendMode(0);
-    await connectPeers(sending, receiving, track, frames);
+    await connectPeers(sending, receiving, track, frames, mimeType);
     for (let i = 0; i < maxFrames && !signal.aborted && !stopped; i++) {
       context.fillStyle = `hsl(${i} 50% 50%)`;
       context.fillRect(0, 0, canvas.width, canvas.height);
@@ -40,10 +41,14 @@ export async function testFrames(signal: AbortSignal): Promise<FrameTestResult> 
   }
 }
 
-async function connectPeers(sending: RTCPeerConnection, receiving: RTCPeerConnection, track: MediaStreamTrack, frames: FrameCrypto): Promise<void> {
+function listCodecs(side: typeof RTCRtpSender | typeof RTCRtpReceiver, mimeType: string): RTCRtpCodec[] {
+  return side.getCapabilities('video')?.codecs.filter((codec) => codec.mimeType === mimeType) ?? [];
+}
+
+async function connectPeers(sending: RTCPeerConnection, receiving: RTCPeerConnection, track: MediaStreamTrack, frames: FrameCrypto, mimeType: string): Promise<void> {
   // The receiver makes the offer, as the node does.
   const slot = receiving.addTransceiver('video', { direction: 'recvonly' });
-  slot.setCodecPreferences(RTCRtpReceiver.getCapabilities('video')?.codecs.filter(({ mimeType }) => mimeType === 'video/VP8') ?? []);
+  slot.setCodecPreferences(listCodecs(RTCRtpReceiver, mimeType));
   receiving.ontrack = ({ receiver }) => frames.attachReceiver(receiver, slot.mid ?? '');
   for (const [from, to] of [[sending, receiving], [receiving, sending]] as const) {
     from.onicecandidate = ({ candidate }) => void (candidate && to.addIceCandidate(candidate).catch(() => undefined));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { layersFor } from './encodings';
+import { findReducedSize, layersFor } from './encodings';
 
 test('three layers, low to high, of a 720-line camera', () => {
   expect(layersFor('camera', 3, { width: 1280, height: 720 })).toEqual([
@@ -41,4 +41,19 @@ test('what nobody wants is off, and changes nothing about the others', () => {
 
 test('one layer is the full picture', () => {
   expect(layersFor('screen', 1, { width: 1920, height: 1080 })).toEqual([{ active: true, scaleResolutionDownBy: 1, maxBitrate: 2_500_000 }]);
+});
+
+test('a screen has a layer of the full size with few frames, unless a room system limits it', () => {
+  const describe = (wanted: number, limit?: number) => layersFor('screen', 3, { width: 1920, height: 1080 }, wanted, limit)
+    .filter((layer) => layer.active).map((layer) => [layer.scaleResolutionDownBy, layer.maxFramerate, layer.maxBitrate]);
+  expect(describe(3)).toEqual([[1, 3, 400_000], [1, 30, 2_500_000]]);
+  expect(describe(1)).toEqual([[1, 3, 400_000]]);
+  expect(describe(3, 750_000)).toEqual([[1, 30, 750_000]]);
+});
+
+test('a capture that is reduced for lack of CPU time is sent at its whole reduced size', () => {
+  const find = (qualityLimitationReason: RTCQualityLimitationReason) =>
+    findReducedSize([{ type: 'outbound-rtp', rid: 'q', frameWidth: 160, frameHeight: 90, qualityLimitationReason }], { rid: 'q', scaleResolutionDownBy: 4 });
+  expect(layersFor('camera', 3, find('cpu')!).map((layer) => layer.active && layer.scaleResolutionDownBy)).toEqual([2, 1, false]);
+  expect(find('bandwidth')).toBeUndefined();
 });

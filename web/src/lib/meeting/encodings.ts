@@ -7,7 +7,7 @@
 
 import type { Source } from '../wire';
 
-export interface Layer { active: boolean; scaleResolutionDownBy: number; maxBitrate: number; scalabilityMode?: string }
+export interface Layer { active: boolean; scaleResolutionDownBy: number; maxBitrate: number; maxFramerate?: number; scalabilityMode?: string }
 
 export interface Size { width: number; height: number }
 
@@ -42,21 +42,48 @@ export function bitrateFor(lines: number): number {
  * above are off; the server forwards the highest that is there. Off are also
  * those beyond the first `wanted`, which nobody has a use for.
  */
-export function layersFor(source: Source, count: number, capture: Size, wanted = count): Layer[] {
+export function layersFor(source: Source, count: number, capture: Size, wanted = count, limit = Infinity): Layer[] {
+  if (source === 'screen') return listScreenLayers(count, wanted, limit);
   const { width, height } = capture.width > 0 && capture.height > 0 ? capture : unknown;
   const used = Math.min(count, worth.find(([pixels]) => width * height >= pixels)![1]);
   const full = Math.min(width, height); // a phone held upright counts by its width
   return Array.from({ length: count }, (_, i) => {
     const scale = 2 ** Math.max(0, used - 1 - i);
-    const bitrate = bitrateFor(full / scale);
     return {
       active: i < Math.min(used, Math.max(wanted, 1)),
       scaleResolutionDownBy: scale,
-      // Text on a screen needs its bits at any size.
-      maxBitrate: source === 'screen' ? Math.max(bitrate, 2_500_000) : bitrate,
+      maxBitrate: Math.min(bitrateFor(full / scale), limit),
       // With temporal layers some pictures are twice as large as others, and on a narrow line as late. Only the
       // lowest layer has a use for them: below it there is no smaller picture to go down to.
       ...(i > 0 && { scalabilityMode: 'L1T1' }),
     };
   });
+}
+
+/**
+ * Text needs the full size, so a slow viewer's layer has fewer frames instead. With a limit, which is a room
+ * system's, there is one layer for all.
+ */
+function listScreenLayers(count: number, wanted: number, limit: number): Layer[] {
+  const full = { active: true, scaleResolutionDownBy: 1, maxBitrate: Math.min(2_500_000, limit) };
+  if (count === 1) return [full];
+  const isSplit = limit === Infinity;
+  return Array.from({ length: count }, (_, i) => ({
+    ...full,
+    active: i === 0 || (i === 1 && isSplit && wanted > 1),
+    maxFramerate: 30,
+    scalabilityMode: 'L1T1',
+    ...(i === 0 && isSplit && { maxBitrate: 400_000, maxFramerate: 3 }),
+  }));
+}
+
+type LayerStats = Partial<RTCOutboundRtpStreamStats>;
+
+/**
+ * The size to which the browser has reduced a capture for lack of CPU time, if it has. It then drops the last
+ * encodings, so layers that are scaled for the capture's own size would leave only the smallest.
+ */
+export function findReducedSize(stats: Iterable<LayerStats>, { rid, scaleResolutionDownBy: scale = 1 }: RTCRtpEncodingParameters): Size | undefined {
+  const { frameWidth, frameHeight, qualityLimitationReason } = [...stats].find((s) => s.type === 'outbound-rtp' && s.rid === rid) ?? {};
+  return qualityLimitationReason === 'cpu' && frameWidth && frameHeight ? { width: frameWidth * scale, height: frameHeight * scale } : undefined;
 }

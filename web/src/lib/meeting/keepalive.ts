@@ -1,4 +1,4 @@
-// Detects the silent loss of the cluster node that terminates the WebSocket. When a keepalive is
+// Detects the silent loss of the WebSocket's path or cluster node. When a keepalive or a reply is
 // overdue it opens a spare socket, which replaces the current one only if that stays silent until
 // the spare is open. A stalled network stalls both, so it causes no resume.
 
@@ -60,6 +60,13 @@ export class KeepaliveWatch {
         this.openSpare(0);
       }, toleranceMs * 2 ** this.doublings - toleranceMs / 2 + delayMs);
     }, this.intervalMs + toleranceMs / 2);
+  }
+
+  /** Opens a spare unless a frame arrives in time. A socket with keepalives is being watched already. */
+  expectFrame(timeoutMs: number): void {
+    if (this.intervalMs > 0 || this.spare) return;
+    this.stop();
+    this.timer = setTimeout(() => this.openSpare(0), timeoutMs);
   }
 
   stop(): void {

@@ -5,7 +5,8 @@
 
 import type { FrameCrypto } from '../e2ee/frames';
 import { frameCryptoConfiguration } from '../e2ee/transform';
-import { bitrateLimits, layersFor } from './encodings';
+import { bitrateLimits, findReducedSize, layersFor } from './encodings';
+import type { Size } from './encodings';
 import { ServerAddressWatch } from '../serveraddress';
 import { trace } from '../trace';
 import { AudioLimit } from './uplink';
@@ -28,6 +29,8 @@ export interface PeerHooks {
   frames?: FrameCrypto | undefined;
 }
 
+const cameraPollMs = 2000;
+
 export class Peer {
   readonly pc: RTCPeerConnection;
   private readonly hooks: PeerHooks;
@@ -36,6 +39,7 @@ export class Peer {
   private readonly wanted = new Map<string, number>(); // layers of an own track that are of use to anybody
   private readonly serverAddress: ServerAddressWatch;
   private readonly audioLimit = new AudioLimit();
+  private reducedCamera: Size | undefined;
   private chain: Promise<unknown> = Promise.resolve();
   private end = () => {};
   private readonly ended = new Promise<void>((resolve) => { this.end = resolve; }); // closed
@@ -45,6 +49,7 @@ export class Peer {
     this.pc = new RTCPeerConnection({ iceServers, bundlePolicy: 'max-bundle', rtcpMuxPolicy: 'require', ...(hooks.frames && frameCryptoConfiguration) });
     this.serverAddress = new ServerAddressWatch(this.pc, () => hooks.serverMoved());
     void this.audioLimit.watch(this.pc, () => this.sender('microphone'), () => void this.after(() => this.limitAudio()));
+    void this.watchCamera();
     this.pc.oniceconnectionstatechange = () => {
       if (this.pc.iceConnectionState === 'connected') this.serverAddress.start();
       trace('ice', this.pc.iceConnectionState);
@@ -157,6 +162,20 @@ export class Peer {
     await sender.setParameters(parameters).catch((e: unknown) => trace('setParameters refused', String(e)));
   }
 
+  private async watchCamera(): Promise<void> {
+    while (this.pc.signalingState !== 'closed') {
+      const sender = this.sender('camera');
+      const [lowest, second] = sender?.track ? sender.getParameters().encodings ?? [] : [];
+      const report = second && await sender?.getStats().catch(() => undefined);
+      const size = lowest && report && findReducedSize(report.values(), lowest);
+      if (size?.height !== this.reducedCamera?.height) {
+        this.reducedCamera = size;
+        void this.after(() => this.tune('camera'));
+      }
+      await new Promise((resolve) => setTimeout(resolve, cameraPollMs));
+    }
+  }
+
   // Sets what each layer of a picture sends.
   private async tune(source: Source): Promise<void> {
     const sender = this.sender(source);
@@ -165,10 +184,9 @@ export class Peer {
     const parameters = sender.getParameters();
     const encodings = parameters.encodings ?? [];
     if (encodings.length === 0) return;
-    const { width = 0, height = 0 } = sender.track?.getSettings() ?? {};
+    const { width = 0, height = 0 } = this.reducedCamera ?? sender.track?.getSettings() ?? {};
     const wanted = this.wanted.get(this.sections.get(source)?.track ?? '');
-    const layers = layersFor(source, encodings.length, { width, height }, wanted);
-    for (const layer of layers) layer.maxBitrate = Math.min(layer.maxBitrate, (sender.track && bitrateLimits.get(sender.track)) ?? Infinity);
+    const layers = layersFor(source, encodings.length, { width, height }, wanted, bitrateLimits.get(sender.track!));
     encodings.forEach((encoding, i) => Object.assign(encoding, layers[i]));
     const scalabilityMode = this.hooks.modeFor(source);
     if (scalabilityMode && encodings.length === 1) Object.assign(encodings[0]!, { scalabilityMode });

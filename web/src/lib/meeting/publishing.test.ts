@@ -43,7 +43,7 @@ beforeEach(() => {
     });
   });
   vi.stubGlobal('window', { isSecureContext: true });
-  vi.stubGlobal('navigator', { mediaDevices: { getUserMedia: open, getDisplayMedia: open } });
+  vi.stubGlobal('navigator', { userAgent: 'Chrome/140', hardwareConcurrency: 8, mediaDevices: { getUserMedia: open, getDisplayMedia: open } });
 });
 afterEach(() => vi.unstubAllGlobals());
 
@@ -65,7 +65,7 @@ function setUp() {
     setTrack: async (source, track) => { sent.set(source, track); },
     mute: async (track, muted) => told.push(`${track} ${muted ? 'off' : 'on'}`),
     publish: async (list) => {
-      told.push(...list.map((p) => `publish ${p.source}`));
+      told.push(...list.map((p) => `publish ${p.source}${p.codec ? ` in ${p.codec}` : ''}`));
       return { tracks: list.map(({ source }) => ({ source, track: 's' })) };
     },
     unpublish: async () => undefined,
@@ -191,6 +191,27 @@ test('the sound of a screen ends with the picture, at once', async () => {
   expect(shared.map((track) => track?.enabled)).toEqual([false, false]);
   await off;
   expect(shared.map((track) => track?.readyState)).toEqual(['ended', 'ended']);
+});
+
+test.each([
+  ['everybody decodes it', 'passed', 8, true, ['publish screen in av1', 'publish screen']],
+  ['a receiver has not declared it', 'passed', 8, false, ['publish screen']],
+  ['the sender has not passed the test', 'unknown', 8, true, ['publish screen']],
+  ['the sender has few cores', 'passed', 2, true, ['publish screen']],
+])('a share starts in AV1 and leaves it for good only where it can: %s', async (_, result, hardwareConcurrency, decodesAv1, expected) => {
+  vi.stubGlobal('sessionStorage', { getItem: () => result });
+  Object.assign(navigator, { hardwareConcurrency });
+  const { publishing, store, told } = setUp();
+  const join = (id: string, decodes: boolean) => store.dispatch({
+    type: 'event', event: { type: 'joined', participant: { id, name: id, role: 'participant', tracks: [], connected: true, decodesAv1: decodes } },
+  });
+  join('bob', decodesAv1);
+  await Promise.all([publishing.set('screen', true), openNext()]);
+  join('cleo', false);
+  await Promise.resolve(); // the store notifies in a microtask
+  store.dispatch({ type: 'event', event: { type: 'left', participant: 'cleo', reason: 'leave' } });
+  await publishing.set('screen', true);
+  expect(told.filter((line) => !line.includes('audio'))).toEqual(expected);
 });
 
 /** Stubs the devices `front` (the default) and `rear`, which fail with the given errors. Storage is unavailable. */

@@ -7,6 +7,7 @@ import { Failure, failureOf } from '../api';
 import { MediaFailure } from './media';
 import type { Input, LocalMedia, MediaProblem } from './media';
 import { isAllowed, readClaims } from './permissions';
+import { canEncodeAV1, isAV1DecodedByAll } from './screencodec';
 import { preference, remember } from '../settings';
 import type { Action, OwnSource, State } from './state';
 import type { Store } from '../store';
@@ -37,6 +38,7 @@ export class Publishing {
   private readonly scalability: Promise<string>;
   private mode = ''; // the scalability mode of the camera, once it is known
   private forcedCodec = ''; // in place of the preferred one
+  private sharesAV1 = false;
   private microphoneReplacedAt = -Infinity;
 
   private session: PublishingSession | null = null;
@@ -61,6 +63,11 @@ export class Publishing {
     this.refused = options.refused;
     media.onInterruption = (source) => void this.after(source, () => this.reportInterruption(source));
     media.onStall = (source) => void (store.get().own[source].on && this.set(source, true));
+    store.subscribe((state) => {
+      if (!this.sharesAV1 || isAV1DecodedByAll(state)) return;
+      this.sharesAV1 = false; // until the next share, because each change interrupts it
+      void this.after('screen', () => this.republish('screen'));
+    });
   }
 
   /** What to publish when joining. Microphone and camera always, muted if off: turning them on later needs no offer. */
@@ -119,14 +126,18 @@ export class Publishing {
     this.forcedCodec = forced;
     for (const source of ['camera', 'screen'] as const) {
       void this.after(source, async () => {
-        const id = this.ids.get(source);
-        if (!id) return;
-        if (!changed) return this.session?.setTrack(source, this.media.track(source));
-        this.ids.delete(source); // first, or the removal would be taken for a host's
-        await this.session?.unpublish([id]);
-        await this.publish([{ ...this.video(source), muted: !this.store.get().own[source].on }]);
+        if (changed) await this.republish(source);
+        else if (this.ids.has(source)) await this.session?.setTrack(source, this.media.track(source));
       });
     }
+  }
+
+  private async republish(source: 'camera' | 'screen'): Promise<void> {
+    const id = this.ids.get(source);
+    if (!id) return;
+    this.ids.delete(source); // first, or the removal would be taken for a host's
+    await this.session?.unpublish([id]);
+    await this.publish([{ ...this.video(source), muted: !this.store.get().own[source].on }]);
   }
 
   set(source: OwnSource, on: boolean): Promise<void> {
@@ -246,6 +257,7 @@ export class Publishing {
   private async startScreen(): Promise<void> {
     if (!this.media.track('screen') && !(await this.open('screen'))) return;
     if (!this.session || this.ids.has('screen')) return;
+    this.sharesAV1 = !this.codec && canEncodeAV1() && isAV1DecodedByAll(this.store.get());
     const list = [this.video('screen')];
     if (this.media.track('screen-audio') && isAllowed(this.store.get(), 'screen-audio')) list.push({ source: 'screen-audio' });
     await this.publish(list);
@@ -327,8 +339,9 @@ export class Publishing {
   }
 
   private video(source: 'camera' | 'screen'): Publication {
-    const publication: Publication = { source, simulcast: source === 'camera' && !this.mode };
-    const codec = this.forcedCodec || this.codec;
+    // Of a screen's layers, Firefox 128 would send only the first.
+    const publication: Publication = { source, simulcast: source === 'camera' ? !this.mode : !navigator.userAgent.includes('Firefox/') };
+    const codec = this.forcedCodec || this.codec || (source === 'screen' && this.sharesAV1 ? 'av1' : '');
     if (codec) publication.codec = codec;
     return publication;
   }

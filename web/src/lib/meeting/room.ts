@@ -18,11 +18,13 @@ import { findCapability } from '../e2ee/support';
 import { reportWithholding } from '../e2ee/withholding';
 import { fileKeyPurpose } from '../filekey';
 import { Lobby } from './lobby';
+import { PacketWatch } from './packetwatch';
 import { Peer } from './peer';
 import { isAllowed } from './permissions';
 import type { Publishing } from './publishing';
 import { Recovery } from './recovery';
 import type { RoomOptions } from './roomoptions';
+import { hasPassedAV1Test } from './screencodec';
 import { Signaling, backoff, reconnectDelay, slowLinkTimeoutMs } from './signaling';
 import type { Fields, Lost, RequestType } from './signaling';
 import { isPerson, wantedTracks } from './state';
@@ -70,6 +72,7 @@ const maxTimeoutRetries = 2;
 const minTimeoutMs = 5000; // a network failure that comes sooner is a refusal
 const resumeGraceMs = 1500; // a resume that is quicker than this is not shown
 const serverMovedProbeMs = 500;
+const mediaGraceMs = 600; // after a resume, for the media that a takeover has interrupted
 
 /** Counts of a client's negotiations and recoveries. */
 export interface RecoveryStats {
@@ -105,6 +108,7 @@ export class Room {
   private plain: PlainSession | null = null; // in place of `encryption`
   private stopReporting = () => {};
   private recovery: Recovery | null = null;
+  private packets: PacketWatch | null = null;
   private views: Views | null = null;
   private sizes: ReadonlyMap<string, Shown> = new Map(); // of tiles, by their keys
   private subscribed = new Set<string>();
@@ -229,7 +233,7 @@ export class Room {
     });
     this.signaling = signaling;
     this.encrypts = !!capability;
-    await signaling.join({ token, name, publish, data: this.entry.data, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, callMember: this.entry.findCallMember?.(), ...(pass && { pass }), ...(stay === this.automaticStay && { rejoin: true }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures, 'call-resumption', 'viewers-2'] }) }, openTimeoutMs).catch((e: unknown) => {
+    await signaling.join({ token, name, publish, data: this.entry.data, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, callMember: this.entry.findCallMember?.(), ...(pass && { pass }), ...(stay === this.automaticStay && { rejoin: true }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures, 'call-resumption', 'viewers-2', ...hasPassedAV1Test() ? ['av1'] : []] }) }, openTimeoutMs).catch((e: unknown) => {
       throw failureOf(e).problem === 'e2ee_required' ? new Failure('e2ee_unsupported', failureOf(e).message) : e;
     });
   }
@@ -421,7 +425,10 @@ export class Room {
     this.views = new Views((views) => signaling.request('view', { views }));
     this.inVain++;
     const recovery = new Recovery({
-      restart: () => signaling.request('restart', {}),
+      restart: () => {
+        signaling.checkPath();
+        return signaling.request('restart', {});
+      },
       rejoin: () => {
         if (this.signaling !== signaling) return;
         if (this.inVain < seatsInVain) void this.rejoin(0);
@@ -447,6 +454,8 @@ export class Room {
       failed: () => recovery.server('failed'),
     });
     this.recovery = recovery;
+    this.packets = new PacketWatch();
+    void this.packets.watch(peer.pc, () => signaling.checkPath());
     this.peerNow = peer;
     this.plain = plain;
     this.stopReporting = reportWithholding(this.store, (type, fields) => signaling.request(type, fields));
@@ -644,6 +653,9 @@ export class Room {
       return;
     }
     this.counts.resumes++;
+    // A new socket works where packets do not arrive, so the address has changed.
+    const { packets, recovery } = this;
+    setTimeout(() => packets?.hasStopped && recovery?.networkChanged(), mediaGraceMs);
     if (this.store.get().link !== 'resuming') return;
     this.store.dispatch({ type: 'link', link: 'open' });
     this.hooks.back();

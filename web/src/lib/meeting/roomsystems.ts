@@ -7,7 +7,7 @@ import { bitrateLimits } from './encodings';
 import type { Publishing } from './publishing';
 import type { Action, State } from './state';
 
-// A shared screen has one layer, so everybody gets these limits. A room system below them sees the speaker instead.
+// A limited screen has one layer, so everybody gets these limits. A room system below them sees the speaker instead.
 const screenSizes = [{ width: 1920, height: 1080 }, { width: 1280, height: 720 }] as const;
 const minScreenBitrate = 300_000;
 /** The part of an endpoint's rate that the encoder gets, so that its overshoot does not pause the track. */

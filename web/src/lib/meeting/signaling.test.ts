@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Failure } from '../api';
+import { holdSocket } from './earlysocket';
 import { Signaling, backoff } from './signaling';
 import type { Lost } from './signaling';
 import type { JoinOK, ServerEvent } from '../wire';
@@ -9,6 +10,7 @@ type Frame = Record<string, unknown> & { id: number; type: string };
 class FakeSocket {
   static readonly OPEN = 1;
   static all: FakeSocket[] = [];
+  readonly url = 'wss://x/ws';
   readyState = 0;
   sent: Frame[] = [];
   closed = false;
@@ -474,5 +476,53 @@ describe('keepalives', () => {
     signaling.leave();
     vi.advanceTimersByTime(60_000);
     expect(FakeSocket.all.map((socket) => socket.closed)).toEqual([true, true]);
+  });
+});
+
+describe('a check of the path', () => {
+  test('costs one ping where the socket works', async () => {
+    const { signaling, status } = await joined();
+    signaling.checkPath();
+    FakeSocket.last.answer();
+    await vi.advanceTimersByTimeAsync(5000);
+    expect([FakeSocket.all.length, status]).toEqual([1, []]);
+  });
+
+  test('resumes on a spare socket that opens first', async () => {
+    const { signaling } = await joined();
+    signaling.checkPath();
+    await vi.advanceTimersByTimeAsync(250);
+    FakeSocket.last.open();
+    expect([FakeSocket.all.length, FakeSocket.last.request.type]).toEqual([2, 'resume']);
+  });
+
+  test('keeps a socket that answers after a stall', async () => {
+    const { signaling, status } = await joined();
+    signaling.checkPath();
+    await vi.advanceTimersByTimeAsync(1500);
+    FakeSocket.all[0]!.answer();
+    await vi.advanceTimersByTimeAsync(5000);
+    expect([FakeSocket.all.filter((socket) => !socket.closed), status]).toEqual([[FakeSocket.all[0]], []]);
+  });
+});
+
+describe("the preview's socket", () => {
+  test('is renewed in silence, and carries the join', async () => {
+    const release = holdSocket('wss://x/ws');
+    FakeSocket.last.open();
+    await vi.advanceTimersByTimeAsync(12_000);
+    FakeSocket.last.open();
+    void setUp().signaling.join({ token: 't', name: 'n' });
+    release();
+    expect(FakeSocket.all.map(({ closed, sent }) => [closed, sent.map(({ type }) => type)])).toEqual([[true, []], [false, ['join']]]);
+  });
+
+  test('is not used once the server has closed it', () => {
+    const release = holdSocket('wss://x/ws');
+    FakeSocket.last.readyState = 3;
+    void setUp().signaling.join({ token: 't', name: 'n' });
+    FakeSocket.last.open();
+    release();
+    expect(FakeSocket.all.map(({ sent }) => sent.length)).toEqual([0, 1]);
   });
 });

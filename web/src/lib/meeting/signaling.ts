@@ -6,9 +6,10 @@
 // gone it says so and is done.
 
 import { Failure } from '../api';
+import { subprotocols, takeSocket } from './earlysocket';
 import { KeepaliveWatch } from './keepalive';
 import { trace } from '../trace';
-import { closeCodes, protocolVersion, subprotocol } from '../wire';
+import { closeCodes, protocolVersion } from '../wire';
 import type { ClientRequest, JoinOK, JoinRequest, PingOK, ReplyTo, ResumeOK, ServerEvent, WireError } from '../wire';
 
 /** Why a session is over without our asking. */
@@ -48,7 +49,6 @@ const terminal: ReadonlyMap<number, Lost> = new Map<number, Lost>([
   [closeCodes.expired, 'expired'],
   [closeCodes.goingAway, 'expired'],
 ]);
-const subprotocols = [subprotocol, 'sotto.keepalive'];
 const attemptTimeoutMs = 6000;
 /** The timeout for a lossy link, on which TCP retransmits several times in a row. */
 export const slowLinkTimeoutMs = 15_000;
@@ -57,6 +57,7 @@ const openRoundTrips = 3; // TCP, TLS and the upgrade
 // A resume gives up on a dead address quickly, but later attempts allow for a slow network.
 const resumeOpenTimeoutsMs = [1500, 3500];
 const networkProbeMs = 3000;
+const pathCheckMs = 200;
 const overdueMs = 2000;
 const overdueProbeMs = 2000;
 const stableMs = 1000; // a socket that fails sooner after a resume does not reset the backoff
@@ -199,6 +200,13 @@ export class Signaling {
     this.ping(Math.min(this.extendTimeout(timeoutMs) * 2 ** this.failedProbes, this.heartbeatMs));
   }
 
+  /** Media has stopped: unless a ping is answered soon, a spare socket races the current one. */
+  checkPath(): void {
+    if (this.state !== 'open') return;
+    this.probe();
+    this.keepalive.expectFrame(pathCheckMs + 2 * this.roundTripMs);
+  }
+
   // On a slow link, replacing a socket takes longer than waiting for a retransmission.
   private extendTimeout(timeoutMs: number): number {
     return Math.max(timeoutMs, Math.min(timeoutRoundTrips * this.roundTripMs, slowLinkTimeoutMs));
@@ -236,9 +244,10 @@ export class Signaling {
   // A socket, until it fails or is replaced. `opened` sends the first request.
   private connect(openTimeoutMs: number, on: { opened(socket: WebSocket): void; failed(code: number): void }, spare?: WebSocket): void {
     if (!spare) this.detach(1000);
+    const early = this.state === 'joining' ? takeSocket(this.url) : undefined;
     let socket: WebSocket;
     try {
-      socket = spare ?? new WebSocket(this.url, subprotocols);
+      socket = spare ?? early?.socket ?? new WebSocket(this.url, subprotocols);
     } catch {
       on.failed(0);
       return;
@@ -268,12 +277,14 @@ export class Signaling {
     };
     socket.onclose = (close) => ended('closed', close.code);
     if (spare) return opened();
-    const startedAt = Date.now();
-    socket.onopen = () => {
-      this.keepalive.addOpenTime(Date.now() - startedAt);
-      this.roundTripMs = (Date.now() - startedAt) / openRoundTrips;
+    const openedIn = (ms: number) => {
+      this.keepalive.addOpenTime(ms);
+      this.roundTripMs = ms / openRoundTrips;
       opened();
     };
+    if (early && socket.readyState === WebSocket.OPEN) return openedIn(early.openMs);
+    const startedAt = early?.startedAt ?? Date.now();
+    socket.onopen = () => openedIn(Date.now() - startedAt);
     limit(openTimeoutMs);
   }
 

@@ -11,10 +11,12 @@ export function useFrameTest(enabled: boolean): boolean {
   useLayoutEffect(() => {
     if (!enabled || readTab('frameTest') === 'passed') return;
     const left = new AbortController();
-    import('../../../lib/e2ee/frametest').then(({ testFrames }) => testFrames(left.signal)).then((result) => {
+    import('../../../lib/e2ee/frametest').then(async ({ testFrames }) => {
+      const result = await testFrames(left.signal);
       writeTab('frameTest', result);
       setFailed(result === 'failed');
-    }, (e: unknown) => trace('no frame test', String(e)));
+      if (result === 'passed') writeTab('av1Test', await testFrames(left.signal, 'video/AV1'));
+    }).catch((e: unknown) => trace('no frame test', String(e)));
     return () => left.abort();
   }, [enabled]);
   return enabled && hasFailed;

@@ -18,7 +18,7 @@ import type { App } from '../app';
 import { summarizeCertification } from '../encryption/certification';
 import { IdentityBadge, describeIdentity } from '../encryption/identity';
 import type { IdentityLabel } from '../encryption/identity';
-import { VideoProblem } from '../telephone/lazy';
+import { VideoProblem } from '../telephone/roomsystems';
 import { revokeViewerLink } from '../viewerlink';
 import { AffiliationBadges } from '../waitingroom/affiliation';
 import { listParticipantActions } from './actions';

@@ -13,7 +13,7 @@ import { SidePanel } from '../screen/sidepanel';
 import { askToResetLinks } from '../links/asktoreset';
 import { openRoomsDialog } from '../rooms/open';
 import { PhoneButton } from '../telephone/buttons';
-import { CallList } from '../telephone/lazy';
+import { CallList } from '../telephone/calllist';
 import { encryptsViewerLink } from '../viewerlink';
 import type { ViewProps } from '../viewprops';
 import { WaitingList } from '../waitingroom/waitinglist';

@@ -4,6 +4,8 @@ import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { isUserKnown } from '../../../lib/account/account';
 import { hostToken } from '../../../lib/hosttokens';
+import { holdSocket } from '../../../lib/meeting/earlysocket';
+import { socketOf } from '../../../lib/meeting/entry';
 import type { State } from '../../../lib/meeting/state';
 import { ErrorBoundary } from '../../../ui/components/boundary';
 import { Button } from '../../../ui/components/button';
@@ -38,6 +40,7 @@ export function JoinForm({ app, state }: ViewProps): VNode {
   const account = useStore(app.account.store);
   const encryption = useRoomEncryption(app);
   const isInOtherTab = useOtherTab({ app, state });
+  useLayoutEffect(() => holdSocket(socketOf(location.href)), []);
   const nameInput = useRef<HTMLInputElement>(null);
   const joinMeeting = (movesCall: boolean, seenUnencrypted = encryption.wasSeenUnencrypted()): void => {
     moveCallOnJoin(movesCall ? state.linkedRoom : '');

@@ -12,7 +12,7 @@ import { CaptionStrip, Captions } from '../captions/lazy';
 import { ChatPanel } from '../chat/lazy';
 import { ControlBar } from '../controls/controlbar';
 import { EncryptionStrip, LockButton, WithheldStrip } from '../encryption/indicators';
-import { ParticipantPanel } from '../participants/participantpanel';
+import { ParticipantPanel } from '../participants/lazy';
 import { PollPanel, PollStrip } from '../polls/lazy';
 import { Reactions } from '../stage/overlays';
 import { PictureInPicture } from '../stage/pictureinpicture';

@@ -45,10 +45,11 @@ export function formatTileTitle(tile: TileFields): string {
   return tile.self ? t('meeting.you', { name }) : name;
 }
 
-function explainMissingMedia({ connected, withheld, self, unsupported, undecryptable, paused }: TileOverlayProps): string {
+function explainMissingMedia({ connected, withheld, self, unsupported, undecryptable, paused, kind, quality }: TileOverlayProps): string {
   if (!connected) return t('meeting.away');
   if (withheld && !self) return t('consent.withheld');
   if (unsupported) return t('meeting.video.unsupported');
+  if (kind === 'screen' && quality === 'poor') return t('meeting.screen.stale');
   if (!paused) return '';
   return t(undecryptable ? 'meeting.video.undecryptable' : 'meeting.video.paused');
 }

@@ -151,6 +151,7 @@ export default {
   'meeting.host': 'Host',
   'meeting.hand': 'Hand raised',
   'meeting.spotlight': 'Spotlighted',
+  'meeting.screen.stale': 'Slow connection: this screen may be out of date',
   'meeting.video.paused': 'Video paused: slow connection or busy server',
   'meeting.video.undecryptable': 'This video arrives but cannot be decrypted',
   'meeting.video.unsupported': 'Your browser cannot play this video format',

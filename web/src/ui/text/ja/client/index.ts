@@ -152,6 +152,7 @@ export default {
   'meeting.host': '主催者',
   'meeting.hand': '挙手中',
   'meeting.spotlight': 'スポットライト中',
+  'meeting.screen.stale': '回線が遅いため、共有画面の表示が遅れている可能性があります',
   'meeting.video.paused': '回線やサーバーの混雑で映像を一時停止中',
   'meeting.video.undecryptable': '映像は届いていますが、復号できません',
   'meeting.video.unsupported': 'このブラウザーでは再生できない映像形式です',
