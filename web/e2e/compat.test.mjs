@@ -5,11 +5,12 @@ import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { extname, join } from 'node:path'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { agree } from './consent.mjs'
 import { chromium, link, root, Server, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
+import { readReleased, serveReleasedClient } from './released.mjs'
 import { needsCommit } from './require.mjs'
 
 const releases = readdirSync(join(root, 'internal/tests/compat/testdata/releases'))
@@ -17,8 +18,6 @@ const timeout = 300_000
 
 // It has neither end-to-end encryption nor messaging. devicepolicy.test.mjs opens its browser profile.
 const firstRelease = '996f668'
-
-const readReleased = (release, path) => execFileSync('git', ['show', `${release}:web/dist${path}`], { cwd: root, maxBuffer: 1 << 26 })
 
 /** Serves the released bundle, as a site would have copied it, and an empty page. */
 async function serveSite(release) {
@@ -78,18 +77,6 @@ async function meetWithBundle(t, release) {
   assert.equal(message.text, 'hello')
   await ann.do(() => window.meeting.leave())
   await until('Ben sees Ann leave', async () => (await ben.names()).length === 1)
-}
-
-/** Replaces the web client by a released one in the page's profile. */
-async function serveReleasedClient(page, release) {
-  const types = { '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml', '.html': 'text/html' }
-  await page.context().route(({ pathname }) => /^\/($|messages|assets\/)/.test(pathname), (route) => {
-    const { pathname } = new URL(route.request().url())
-    const path = pathname.startsWith('/assets/') ? pathname : '/index.html'
-    return route.fulfill({ body: readReleased(release, path), contentType: types[extname(path)] })
-  })
-  // Chromium treats a page that the test serves as a public site, which needs permission to reach localhost.
-  await page.context().grantPermissions(['local-network-access'])
 }
 
 async function upgradeProfile(t, release) {

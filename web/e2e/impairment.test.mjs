@@ -44,16 +44,6 @@ const scenarios = [
     },
   },
   {
-    name: 'loss', title: '5 % loss', line: 'both delay=20ms loss=5%', lasts: 20, tail: 2, freeze: 200,
-    judge(m) {
-      const worst = m.worst(lead, lead + this.lasts)
-      return {
-        figures: { 'longest freeze': millis(worst), 'tone found': share(m.heard(lead, lead + this.lasts)) },
-        held: worst <= this.freeze,
-      }
-    },
-  },
-  {
     name: 'bursts', title: '20 % loss in bursts for five seconds', line: 'both delay=20ms burst=20%/8', lasts: 5, tail: 6, freeze: 200,
     judge(m) {
       const end = lead + this.lasts

@@ -400,10 +400,10 @@ export async function chromium({ silent = false, devices = 0, more = /** @type {
 }
 
 /** A Firefox, with a profile of its own if need be, as for an authority that it is to know, and more preferences. */
-export async function firefox({ profile, prefs = {}, executable = process.env.SOTTO_FIREFOX ?? '/usr/bin/firefox-esr' } = {}) {
+export async function firefox({ profile, debuggingPort, prefs = {}, executable = process.env.SOTTO_FIREFOX ?? '/usr/bin/firefox-esr' } = {}) {
   const { default: puppeteer } = await import('puppeteer-core')
   const browser = await puppeteer.launch({
-    browser: 'firefox', executablePath: executable, headless: true, acceptInsecureCerts: true, userDataDir: profile,
+    browser: 'firefox', executablePath: executable, headless: true, acceptInsecureCerts: true, userDataDir: profile, debuggingPort,
     extraPrefsFirefox: {
       'media.cubeb.force_mock_context': true, // without a sound card an AudioContext never starts
       'dom.disable_beforeunload': true, // unlike Playwright, Puppeteer leaves the question before unloading a meeting open

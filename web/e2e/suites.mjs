@@ -15,7 +15,7 @@ export const suites = {
     'confirmation.test.mjs',
     'subjects.test.mjs', 'waitingroom.test.mjs', 'transfer.test.mjs',
   ],
-  browsers: ['dtx.test.mjs', 'oldbrowsers.test.mjs', 'oldfirefox.test.mjs', 'whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs', 'speaker.test.mjs', 'localclient.test.mjs'],
+  browsers: ['screenshare.test.mjs', 'dtx.test.mjs', 'oldbrowsers.test.mjs', 'oldfirefox.test.mjs', 'whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs', 'speaker.test.mjs', 'localclient.test.mjs'],
   client: [
     'applock.test.mjs',
     'badges.test.mjs',
@@ -90,7 +90,7 @@ export const suites = {
     'searchterms.test.mjs',
     'sdkpackage.test.mjs',
   ],
-  media: ['layers.test.mjs', 'connector.test.mjs', 'data.test.mjs'],
+  media: ['networks.test.mjs', 'layers.test.mjs', 'connector.test.mjs', 'data.test.mjs'],
   messaging: ['messaging.test.mjs', 'conversation.test.mjs', 'history.test.mjs', 'files.test.mjs', 'previews.test.mjs', 'federation.test.mjs', 'expiry.test.mjs', 'bots.test.mjs', 'search.test.mjs', 'push.test.mjs'],
   // The end-to-end tests that run against a binary built with -race.
   race: ['account.test.mjs', 'e2ee-go.test.mjs', 'messaging.test.mjs', 'connector.test.mjs', 'console.test.mjs'],
@@ -138,7 +138,7 @@ export const exclusive = [
   'cluster.test.mjs', 'edge.test.mjs', 'failover.test.mjs', 'upgrade.test.mjs', 'handover.test.mjs', 'captions-cluster.test.mjs', 'dialpad-cluster.test.mjs',
   'codecs.test.mjs', 'svc.test.mjs', 'effects.test.mjs', 'engines.test.mjs', 'poornetwork.test.mjs', 'speaker.test.mjs', 'oldbrowsers.test.mjs', 'oldfirefox.test.mjs',
   'encoders.test.mjs', 'together.test.mjs', 'video.test.mjs', 'roomsystem.test.mjs', 'assistant.test.mjs', 'dtx.test.mjs', 'sites.test.mjs',
-  'recording.test.mjs', 'streaming.test.mjs', 'whip-cluster.test.mjs',
+  'recording.test.mjs', 'streaming.test.mjs', 'whip-cluster.test.mjs', 'networks.test.mjs', 'screenshare.test.mjs',
 ]
 
 /** The files in which `chromium()` starts the full browser instead of the headless shell, for its passkeys, policies, codecs and the like. */
