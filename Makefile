@@ -45,6 +45,9 @@ COMPARE_RELEASE ?= bf7ea736
 COMPARE_REPORT  ?= bin/compare.html
 COMPARE_FLAGS   ?=
 
+# `make quality`: further flags (`--runs 1 --seconds 10 --only policer --ways sotto`).
+QUALITY_FLAGS ?=
+
 # `make cluster`: further flags (`-port 9443 -nodes 5 -restart 1m`).
 CLUSTER_FLAGS ?=
 
@@ -65,7 +68,7 @@ TESTRUN = $(GO) build -buildvcs=false -o bin/testrun ./internal/lab/testrun && \
 # Programs that several test files run. `make test-all` builds them once.
 HELPERS := ./cmd/examplebot ./cmd/sotto-client ./internal/tests/clustertest/rig ./web/e2e/testdata/encryptvideo
 
-.PHONY: help run cluster build dist test ci test-all acceptance check deps e2e pages race fuzz soak generate bench timing compare \
+.PHONY: help run cluster build dist test ci test-all acceptance check deps e2e pages race fuzz soak generate bench timing compare quality \
         $(BIN) bin/sotto-race helpers lint gofumpt analyze misspell web generated cross
 
 ## run: build and serve on https://localhost:8443 (needs only Go)
@@ -97,9 +100,9 @@ test:
 ci:
 	@$(TESTRUN) ci
 
-## test-all: run every test, or those of SUITE=name or CHANGED=commit; FRESH=1 does not continue a run (needs root)
+## test-all: run every test, or those of SUITE=name, CHANGED=commit or SHARD=i/n; FRESH=1 does not continue a run (needs root)
 test-all acceptance e2e pages race timing:
-	@export SOTTO_HELPERS=$(CURDIR)/bin/helpers; $(TESTRUN) -suite '$(SUITE)' -changed '$(CHANGED)' $(if $(FRESH),-fresh) all
+	@export SOTTO_HELPERS=$(CURDIR)/bin/helpers; $(TESTRUN) -suite '$(SUITE)' -changed '$(CHANGED)' -shard '$(SHARD)' $(if $(FRESH),-fresh) $(if $(RECORD),-record) all
 
 ## e2e: run every browser test
 e2e: ONLY = mjs
@@ -153,6 +156,11 @@ compare: $(BIN)
 	@exec bin/sotto-compare -sotto $(BIN) -release bin/sotto-$(COMPARE_RELEASE) -peer bin/sotto-peer -runs $(COMPARE_RUNS) -seconds $(COMPARE_SECONDS) \
 	  -report $(COMPARE_REPORT) -chart bin/compare.svg -results bin/compare.jsonl $(COMPARE_FLAGS)
 
+## quality: compare Sotto with a direct call on impaired links, and draw bin/quality.svg (needs root and an idle machine)
+quality: $(BIN)
+	@scripts/deps.sh
+	@exec scripts/isolate/run.sh node web/e2e/quality/main.mjs $(QUALITY_FLAGS)
+
 # The baseline of `make compare`, built from the repository's history.
 bin/sotto-$(COMPARE_RELEASE):
 	@set -e; source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; \
@@ -196,7 +204,7 @@ cross:
 # The committed generated files match their generators, and the web client's build its sources.
 generated:
 	@scripts/unchanged.sh . $(GO) generate ./...
-	@scripts/unchanged.sh web/dist scripts/unchanged.sh web/dist-gzip npm --prefix web run build
+	@scripts/unchanged.sh web/dist npm --prefix web run build
 
 # The web client passes its linter, type checks and unit tests, and the
 # benchmark's signaling server for mediasoup the first two.

@@ -14,15 +14,15 @@ import (
 const gzipSuffix = ".gz"
 
 // gzipFS presents each file NAME.gz of a file system as NAME, and decompresses it while it is read.
-// The compressed files must implement io.ReaderAt.
-type gzipFS struct{ compressed fs.FS }
+// Other files are unchanged. All must implement io.ReaderAt and io.Seeker.
+type gzipFS struct{ stored fs.FS }
 
 // Open implements fs.FS.
 func (g gzipFS) Open(name string) (fs.File, error) {
 	if !fs.ValidPath(name) {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrInvalid}
 	}
-	if info, err := fs.Stat(g.compressed, name); err == nil && info.IsDir() {
+	if info, err := fs.Stat(g.stored, name); err == nil && info.IsDir() {
 		entries, err := g.listDir(name)
 		if err != nil {
 			return nil, err
@@ -30,14 +30,16 @@ func (g gzipFS) Open(name string) (fs.File, error) {
 		return &gzipDir{info: info, entries: entries}, nil
 	}
 	file, err := g.openFile(name)
-	if err != nil {
+	if errors.Is(err, fs.ErrNotExist) && !strings.HasSuffix(name, gzipSuffix) {
+		return g.stored.Open(name)
+	} else if err != nil {
 		return nil, err
 	}
 	return file, nil
 }
 
 func (g gzipFS) openFile(name string) (*gzipFile, error) {
-	f, err := g.compressed.Open(name + gzipSuffix)
+	f, err := g.stored.Open(name + gzipSuffix)
 	if err != nil {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
@@ -54,12 +56,12 @@ func (g gzipFS) openFile(name string) (*gzipFile, error) {
 }
 
 func (g gzipFS) listDir(name string) ([]fs.DirEntry, error) {
-	entries, err := fs.ReadDir(g.compressed, name)
+	entries, err := fs.ReadDir(g.stored, name)
 	if err != nil {
 		return nil, err
 	}
 	for i, entry := range entries {
-		if entry.IsDir() {
+		if entry.IsDir() || !strings.HasSuffix(entry.Name(), gzipSuffix) {
 			continue
 		}
 		file, err := g.openFile(path.Join(name, strings.TrimSuffix(entry.Name(), gzipSuffix)))

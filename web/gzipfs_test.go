@@ -3,16 +3,12 @@ package web
 import (
 	"bytes"
 	"compress/gzip"
-	"crypto/sha256"
-	"fmt"
 	"io/fs"
 	"net/http"
 	"os"
 	"strings"
 	"testing"
 	"testing/fstest"
-
-	"github.com/google/go-cmp/cmp"
 )
 
 // compressFiles returns a build with these files, by name.
@@ -30,33 +26,11 @@ func compressFiles(t *testing.T, files map[string]string) gzipFS {
 	return gzipFS{compressed}
 }
 
-func hashFiles(t *testing.T, files fs.FS) map[string]string {
-	t.Helper()
-	sums := make(map[string]string)
-	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		content, err := fs.ReadFile(files, name)
-		sums[name] = fmt.Sprintf("%x", sha256.Sum256(content))
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return sums
-}
-
-func TestTheEmbeddedFilesAreThoseOfDist(t *testing.T) {
-	if diff := cmp.Diff(hashFiles(t, os.DirFS("dist")), hashFiles(t, FS())); diff != "" {
-		t.Errorf("dist-gzip is out of date; run `npm run build` (-dist +embedded):\n%s", diff)
-	}
-}
-
 func TestCompressedFilesBehaveLikeFiles(t *testing.T) {
 	// With the suffix, a and a-b sort in the other order.
 	files := compressFiles(t, map[string]string{"a": "first", "a-b": "", "dir/b.js": strings.Repeat("0123456789", 9), "dir/sub/c.gz": "c"})
-	if err := fstest.TestFS(files, "a", "a-b", "dir/b.js", "dir/sub/c.gz"); err != nil {
+	files.stored.(fstest.MapFS)["dir/plain.js"] = &fstest.MapFile{Data: []byte("plain")}
+	if err := fstest.TestFS(files, "a", "a-b", "dir/b.js", "dir/plain.js", "dir/sub/c.gz"); err != nil {
 		t.Error(err)
 	}
 	if _, err := files.Open("a.gz"); !os.IsNotExist(err) {
@@ -65,14 +39,18 @@ func TestCompressedFilesBehaveLikeFiles(t *testing.T) {
 }
 
 func TestRangesAndValidatorsInBothEncodings(t *testing.T) {
-	const target = "/service-worker.js"
+	wasm, err := fs.Glob(FS(), "assets/rnnoise*.wasm")
+	if _, plain := os.Stat("dist/" + wasm[0]); err != nil || plain == nil {
+		t.Fatalf("%q is not stored compressed: %v", wasm, err)
+	}
+	checkRangesAndValidators(t, "/service-worker.js")
+	checkRangesAndValidators(t, "/"+wasm[0])
+}
+
+func checkRangesAndValidators(t *testing.T, target string) {
 	etags := make(map[string]bool)
-	for encoding, file := range map[string]string{"": "dist" + target, "gzip": "dist-gzip" + target + gzipSuffix} {
-		content, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		whole := string(content)
+	for _, encoding := range []string{"", "gzip"} {
+		_, whole := do(t, "GET", target, "Accept-Encoding", encoding)
 		head, _ := do(t, "HEAD", target, "Accept-Encoding", encoding)
 		etag := head.Header.Get("ETag")
 		etags[etag] = true
@@ -100,5 +78,14 @@ func TestRangesAndValidatorsInBothEncodings(t *testing.T) {
 	}
 	if len(etags) != 2 {
 		t.Errorf("both encodings have the ETag %v", etags)
+	}
+}
+
+func TestNoticesCoverWhatIsBundled(t *testing.T) {
+	_, notices := do(t, "GET", "/third-party-licenses.txt")
+	for _, want := range []string{"Twilio Inc", "TensorFlow", "==== preact ", "==== ts-mls ", "==== @hpke/core ", "==== lib0 ", "Unicode License", "Adobe Systems", "Xiph.Org"} {
+		if !strings.Contains(notices, want) {
+			t.Errorf("the notices lack %q", want)
+		}
 	}
 }

@@ -1,17 +1,12 @@
 package web
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/http"
 	"path"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 )
 
 // policy is the content security policy of the page: nothing from elsewhere,
@@ -29,13 +24,6 @@ const permissions = "camera=(self), microphone=(self), display-capture=(self), s
 // maxRoom is the longest room id in an address; the server that is asked for a
 // token knows which rooms there are.
 const maxRoom = 64
-
-// asset is one file of the build. It is served from the binary, and decompressed only for a client that does not accept gzip.
-type asset struct {
-	file   *gzipFile     // shared, so reopen it to read
-	digest func() string // of the compressed bytes, computed on first use
-	kind   string
-}
 
 // Config says who else may show the room. The zero value is nobody.
 type Config struct {
@@ -106,24 +94,10 @@ func newHandler(cfg Config, files gzipFS) (*handler, error) {
 	if err != nil {
 		return nil, fmt.Errorf("web: read embedded client: %w", err)
 	}
-	if h.index.file == nil || h.sdk.file == nil {
+	if h.index.open == nil || h.sdk.open == nil {
 		return nil, fmt.Errorf("web: read embedded client: %w", fs.ErrNotExist)
 	}
 	return h, nil
-}
-
-func newAsset(files gzipFS, name string) (asset, error) {
-	file, err := files.openFile(name)
-	if err != nil {
-		return asset{}, err
-	}
-	return asset{file: file, kind: contentType(name), digest: sync.OnceValue(func() string {
-		sum := sha256.New()
-		if _, err := io.Copy(sum, file.openCompressed()); err != nil {
-			panic(err) // the file is part of the binary
-		}
-		return hex.EncodeToString(sum.Sum(nil)[:12])
-	})}, nil
 }
 
 // contentType is a closed list: what the machine's own tables say about
@@ -136,6 +110,8 @@ func contentType(name string) string {
 		return "text/javascript; charset=utf-8"
 	case ".css":
 		return "text/css; charset=utf-8"
+	case ".txt":
+		return "text/plain; charset=utf-8"
 	case ".wasm":
 		return "application/wasm"
 	case ".png":
@@ -214,37 +190,6 @@ func (h *handler) embed(w http.ResponseWriter, r *http.Request) bool {
 		return false
 	}
 	return true
-}
-
-func (a asset) serve(w http.ResponseWriter, r *http.Request) {
-	var content io.ReadSeeker = a.file.reopen()
-	etag := a.digest()
-	w.Header().Add("Vary", "Accept-Encoding")
-	if takesGzip(r) {
-		content, etag = a.file.openCompressed(), etag+"-gzip" // other bytes (RFC 9110 §8.8.3)
-		w.Header().Set("Content-Encoding", "gzip")
-	}
-	if strings.Contains(r.Header.Get("Range"), ",") {
-		// Each of several ranges could decompress the file again, and clients apply Content-Encoding to
-		// the whole multipart body. A server may ignore them (RFC 9110 §14.2).
-		r = r.Clone(r.Context())
-		r.Header.Del("Range")
-	}
-	w.Header().Set("Content-Type", a.kind)
-	w.Header().Set("ETag", `"`+etag+`"`)
-	http.ServeContent(w, r, "", time.Time{}, content)
-}
-
-// takesGzip reads Accept-Encoding (RFC 9110 §12.5.3) as browsers write it.
-func takesGzip(r *http.Request) bool {
-	for coding := range strings.SplitSeq(r.Header.Get("Accept-Encoding"), ",") {
-		name, weight, _ := strings.Cut(coding, ";")
-		if strings.TrimSpace(name) == "gzip" {
-			weight = strings.TrimSpace(weight)
-			return weight == "" || strings.Trim(weight, "q=0.") != ""
-		}
-	}
-	return false
 }
 
 // isPage reports whether a path belongs to the web client's page.

@@ -125,6 +125,7 @@ func TestEveryAnswerCarriesThePolicies(t *testing.T) {
 // fixedNames are the files whose names stay across releases, with their content types.
 var fixedNames = map[string]string{
 	"/service-worker.js":         "text/javascript; charset=utf-8",
+	"/third-party-licenses.txt":  "text/plain; charset=utf-8",
 	"/manifest.webmanifest":      "application/manifest+json",
 	"/icons/icon-192.png":        "image/png",
 	"/icons/icon-512.png":        "image/png",
@@ -195,7 +196,7 @@ func TestTheFirstLoadIsSmall(t *testing.T) {
 	language := 0 // a guest loads one, so the largest counts
 	for name, a := range mustHandler(t).assets {
 		if strings.HasPrefix(name, "/assets/language-") {
-			language = max(language, int(a.file.openCompressed().Size()))
+			language = max(language, int(a.openCompressed().Size()))
 		}
 		if !strings.Contains(page, name) && !strings.HasPrefix(name, "/assets/worker-") {
 			continue
@@ -307,7 +308,7 @@ func mustHandler(t *testing.T) *handler {
 
 func contentOf(t *testing.T, a asset) []byte {
 	t.Helper()
-	b, err := io.ReadAll(a.file.reopen())
+	b, err := io.ReadAll(a.open())
 	if err != nil {
 		t.Fatal(err)
 	}

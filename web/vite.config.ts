@@ -1,30 +1,18 @@
-import { readFileSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
 import { buildTarget } from './floor/versions.ts';
 import { provideEmoji } from './vite.emoji.ts';
 import { shareHpke } from './vite.hpke.ts';
+import { notePackages, writeNotices } from './vite.notices.ts';
 import { resultsReporter } from './vite.reporter.ts';
 import { buildServiceWorker } from './vite.serviceworker.ts';
 import { fixTsMls } from './vite.ts-mls.ts';
-
-/** The license notices that chunks start with, by the chunk's name. */
-const notices: Record<string, string> = {
-  ed25519fallback: 'node_modules/@noble/ed25519/LICENSE',
-  x25519fallback: 'node_modules/@hpke/common/LICENSE',
-  suppressor: 'src/lib/noise/rnnoise-license.txt',
-  assistantdialog: 'src/pages/messages/assistant/chrono-license.txt',
-  catalog: 'src/pages/messages/emoji/emojibase-license.txt',
-  pdf: 'src/pages/messages/viewer/pdfjs-license.txt',
-  board: 'src/pages/whiteboard/licenses.txt',
-  discoveryboard: 'src/pages/whiteboard/licenses.txt',
-};
 
 const hpke = shareHpke();
 
 // The build is committed and compared byte for byte by `make ci`, so nothing
 // in it may depend on the clock, the host or the folder it is built in.
 export default defineConfig({
-  plugins: [fixTsMls(), hpke.page, provideEmoji(), buildServiceWorker()],
+  plugins: [fixTsMls(), hpke.page, provideEmoji(), notePackages(), writeNotices(), buildServiceWorker()],
   base: '/',
   appType: 'spa',
   build: {
@@ -41,15 +29,13 @@ export default defineConfig({
       output: {
         // One file for the first load, which compresses better than the pieces that lazy chunks share.
         codeSplitting: { groups: [{ name: 'index', tags: ['$initial'] }] },
-        // RNNoise's package ships its WebAssembly without the notices.
-        postBanner: ({ name }) => (notices[name] ? `/*!\n${readFileSync(notices[name], 'utf8')}*/` : ''),
         entryFileNames: 'assets/[name]-[hash].js',
         chunkFileNames: ({ facadeModuleId }) => `assets/${facadeModuleId?.endsWith('/client/index.ts') ? 'language' : '[name]'}-[hash].js`,
         assetFileNames: 'assets/[name]-[hash][extname]',
       },
     },
   },
-  worker: { format: 'es', plugins: () => [fixTsMls(), hpke.worker()] }, // the account worker imports @hpke/core
+  worker: { format: 'es', plugins: () => [fixTsMls(), hpke.worker(), notePackages()] }, // the account worker imports @hpke/core
   server: {
     // `npx vite` beside a running appliance, for work on the client.
     proxy: {

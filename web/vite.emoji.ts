@@ -7,6 +7,8 @@ interface Entry {
 }
 
 const moduleId = 'virtual:emoji';
+/** It names the package, so that the notices include it. */
+const resolvedId = '\0node_modules/emojibase-data/emoji';
 /** Skin tones and hair styles, which are not used alone. */
 const componentGroup = 2;
 
@@ -38,7 +40,7 @@ function listEmoji(): object[] {
 export function provideEmoji(): Plugin {
   return {
     name: 'sotto-emoji',
-    resolveId: (id) => (id === moduleId ? `\0${id}` : null),
-    load: (id) => (id === `\0${moduleId}` ? `export default JSON.parse(${JSON.stringify(JSON.stringify(listEmoji()))})` : null),
+    resolveId: (id) => (id === moduleId ? resolvedId : null),
+    load: (id) => (id === resolvedId ? `export default JSON.parse(${JSON.stringify(JSON.stringify(listEmoji()))})` : null),
   };
 }

@@ -1,5 +1,6 @@
 import { build } from 'vite';
 import type { Plugin, Rolldown } from 'vite';
+import { notePackages } from './vite.notices.ts';
 import { fixTsMls } from './vite.ts-mls.ts';
 
 /**
@@ -18,7 +19,7 @@ export function shareHpke(): { page: Plugin; worker: () => Plugin } {
     apply: ({ base }, { command }) => command === 'build' && base === '/',
     async buildStart() {
       const { output: [{ fileName, code }] } = await build({
-        configFile: false, publicDir: false, logLevel: 'warn', plugins: [fixTsMls()],
+        configFile: false, publicDir: false, logLevel: 'warn', plugins: [fixTsMls(), notePackages()],
         build: {
           write: false, target: this.environment.config.build.target,
           rollupOptions: { input: 'src/lib/hpkecore.ts', preserveEntrySignatures: 'strict' },

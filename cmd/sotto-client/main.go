@@ -56,7 +56,7 @@ func main() {
 	}
 }
 
-// printVersion includes the SHA-256 of the sorted `sha256sum` lines of web/dist.
+// printVersion includes the SHA-256 of the sorted `sha256sum` lines of web/dist, decompressed.
 func printVersion() error {
 	var names []string
 	err := fs.WalkDir(web.FS(), ".", func(name string, entry fs.DirEntry, err error) error {

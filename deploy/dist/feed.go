@@ -1,13 +1,18 @@
 package main
 
 import (
+	"bytes"
+	"compress/gzip"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -41,26 +46,35 @@ func (r *release) writeFeed(archs []string) error {
 	return r.writeSigned(feedFile, feedNamespace, append(feed, '\n'))
 }
 
-// writeManifest writes the checksums of the web client's files, in the format of sha256sum.
+// writeManifest writes the checksums of the web client's files as they are served, in the format of sha256sum.
 func (r *release) writeManifest() error {
 	var manifest []byte
 	files := os.DirFS(filepath.Join(r.root, "web", "dist"))
-	var names []string
-	if err := fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() {
-			names = append(names, name)
+	sums := map[string][sha256.Size]byte{}
+	if err := fs.WalkDir(files, ".", func(stored string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
 		}
+		content, err := fs.ReadFile(files, stored)
+		name, isCompressed := strings.CutSuffix(stored, ".gz")
+		if err == nil && isCompressed {
+			content, err = decompress(content)
+		}
+		sums[name] = sha256.Sum256(content)
 		return err
 	}); err != nil {
 		return err
 	}
-	slices.Sort(names)
-	for _, name := range names {
-		content, err := fs.ReadFile(files, name)
-		if err != nil {
-			return err
-		}
-		manifest = fmt.Appendf(manifest, "%x  %s\n", sha256.Sum256(content), name)
+	for _, name := range slices.Sorted(maps.Keys(sums)) {
+		manifest = fmt.Appendf(manifest, "%x  %s\n", sums[name], name)
 	}
 	return r.writeSigned(manifestFile, manifestNamespace, manifest)
+}
+
+func decompress(content []byte) ([]byte, error) {
+	r, err := gzip.NewReader(bytes.NewReader(content))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(r)
 }

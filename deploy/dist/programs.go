@@ -24,7 +24,7 @@ var descriptions = map[string]string{
 		"A relay for Synapse, Nextcloud Talk, Jitsi and other WebRTC applications. It\ncan import the configuration of coturn.",
 }
 
-// writeProgram writes the package and the tarball of sotto-edge or sotto-turn.
+// writeProgram writes the SBOM, the package and the tarball of sotto-edge or sotto-turn.
 func (r *release) writeProgram(program, arch string) (t target, err error) {
 	path, err := r.compile(program, "linux", arch)
 	if err != nil {
@@ -58,5 +58,5 @@ func (r *release) writeProgram(program, arch string) (t target, err error) {
 	if err != nil {
 		return t, err
 	}
-	return t, errors.Join(r.writeArtifact(name+".tar.gz", compress(archive)), r.writeDeb(t, debPackage{description: descriptions[program], scripts: dir}, dir))
+	return t, errors.Join(r.writeSBOM(t, dependencies), r.writeArtifact(name+".tar.gz", compress(archive)), r.writeDeb(t, debPackage{description: descriptions[program], scripts: dir}, dir))
 }

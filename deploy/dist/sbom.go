@@ -4,24 +4,25 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"debug/buildinfo"
-	"encoding/json"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
 	cdx "github.com/CycloneDX/cyclonedx-go"
 )
 
+// webNotices has a section for each npm package that the web build has bundled.
+const webNotices = "web/dist/third-party-licenses.txt"
+
 // dependency is a library in the binary.
 type dependency struct {
 	ecosystem     string // the type of its package URL: golang or npm
 	name, version string
 	license       string // SPDX expression, if the package declares one
+	notices       string // of an npm package
 }
 
 // listDependencies returns the Go modules that are linked into a binary, and the npm packages of the
@@ -31,33 +32,24 @@ func (r *release) listDependencies(binary string, hasWebClient bool) ([]dependen
 	if err != nil {
 		return nil, err
 	}
-	all := []dependency{{"golang", "stdlib", strings.TrimPrefix(info.GoVersion, "go"), "BSD-3-Clause"}}
+	all := []dependency{{"golang", "stdlib", strings.TrimPrefix(info.GoVersion, "go"), "BSD-3-Clause", ""}}
 	for _, module := range info.Deps {
 		all = append(all, dependency{ecosystem: "golang", name: module.Path, version: module.Version})
 	}
 	if !hasWebClient {
 		return all, nil
 	}
-	text, err := os.ReadFile(filepath.Join(r.root, "web", "package-lock.json"))
+	text, err := os.ReadFile(filepath.Join(r.root, webNotices))
 	if err != nil {
 		return nil, err
 	}
-	var lock struct {
-		Packages map[string]struct {
-			Version, License string
-			Dev              bool
+	for _, section := range strings.Split("\n"+string(text), "\n==== ")[1:] {
+		heading, notices, _ := strings.Cut(section, "\n\n")
+		fields := strings.SplitN(heading, " ", 3)
+		if len(fields) != 3 {
+			return nil, fmt.Errorf("%s: heading %q lacks a name, a version or a license", webNotices, heading)
 		}
-	}
-	if err := json.Unmarshal(text, &lock); err != nil {
-		return nil, fmt.Errorf("web/package-lock.json: %w", err)
-	}
-	for _, path := range slices.Sorted(maps.Keys(lock.Packages)) {
-		const dir = "node_modules/"
-		if p, i := lock.Packages[path], strings.LastIndex(path, dir); i >= 0 && !p.Dev {
-			if d := (dependency{"npm", path[i+len(dir):], p.Version, p.License}); !slices.Contains(all, d) {
-				all = append(all, d)
-			}
-		}
+		all = append(all, dependency{"npm", fields[0], fields[1], fields[2], notices})
 	}
 	return all, nil
 }
@@ -77,17 +69,17 @@ func (r *release) writeSBOM(t target, dependencies []dependency) error {
 	}
 	bom := cdx.NewBOM()
 	bom.Metadata = &cdx.Metadata{Timestamp: r.time.Format(time.RFC3339), Component: &cdx.Component{
-		BOMRef: "sotto", Type: cdx.ComponentTypeApplication, Name: "sotto", Version: r.version,
+		BOMRef: t.program, Type: cdx.ComponentTypeApplication, Name: t.program, Version: r.version,
 		Licenses:   &cdx.Licenses{{Expression: "Apache-2.0"}},
 		Hashes:     &[]cdx.Hash{{Algorithm: cdx.HashAlgoSHA256, Value: fmt.Sprintf("%x", sha256.Sum256(t.binary))}},
 		Properties: &[]cdx.Property{{Name: "sotto:revision", Value: r.commit}, {Name: "sotto:platform", Value: "linux/" + t.arch}},
 	}}
-	bom.Components, bom.Dependencies = &components, &[]cdx.Dependency{{Ref: "sotto", Dependencies: &references}}
+	bom.Components, bom.Dependencies = &components, &[]cdx.Dependency{{Ref: t.program, Dependencies: &references}}
 	var document bytes.Buffer
 	if err := cdx.NewBOMEncoder(&document, cdx.BOMFileFormatJSON).SetPretty(true).EncodeVersion(bom, cdx.SpecVersion1_5); err != nil {
 		return err
 	}
-	return r.writeArtifact(t.arch+".cdx.json", document.Bytes())
+	return r.writeFile(r.nameProgramArtifact(t.program, t.arch+".cdx.json"), document.Bytes())
 }
 
 var licenseFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)`)
@@ -95,9 +87,8 @@ var licenseFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)`)
 // wordListCredits is the license of the word list that the binary embeds to reject weak passwords.
 const wordListCredits = "internal/feature/identity/strength/CREDITS"
 
-// collectLicenses returns the license texts of the Go modules, and of the word list and the prompts that
-// the services embed. An npm package is listed with the name of its license, because a release is built
-// without installing it.
+// collectLicenses returns the license texts of the dependencies, and of the word list and the prompts that
+// the services embed.
 func (r *release) collectLicenses(dependencies []dependency, hasServices bool) ([]byte, error) {
 	args := []string{"list", "-m", "-f", "{{.Path}} {{.Dir}}"}
 	for _, d := range dependencies {
@@ -122,6 +113,7 @@ func (r *release) collectLicenses(dependencies []dependency, hasServices bool) (
 	for _, d := range dependencies {
 		fmt.Fprintf(&text, "==== %s\n\n", strings.TrimSpace(d.name+" "+d.version+" "+d.license))
 		if d.ecosystem != "golang" {
+			fmt.Fprintf(&text, "%s\n", d.notices)
 			continue
 		}
 		entries, err := os.ReadDir(dirs[d.name])

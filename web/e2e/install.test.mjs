@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
-import { gunzipSync, gzipSync } from 'node:zlib'
 import { chromium } from 'playwright-core'
 import { chromiumFlags, patience, pictures, root, Server, until } from './lab.mjs'
 import { Device, emailOf } from './messaging.mjs'
@@ -21,11 +20,11 @@ const readScriptName = async () => (await page.getAttribute('script[src*="/index
 
 /** Builds the binary with `rename` applied to the names and contents of the embedded pages and scripts. */
 async function buildWithRenamedAssets(rename) {
-  const [assets, overlay, binary] = [join(root, 'web/dist-gzip'), join(directory, 'overlay.json'), join(directory, 'sotto')]
+  const [assets, overlay, binary] = [join(root, 'web/dist'), join(directory, 'overlay.json'), join(directory, 'sotto')]
   const Replace = {}
-  readdirSync(assets, { recursive: true }).filter((name) => /\.(js|html)\.gz$/.test(name)).forEach((name, i) => {
-    const copy = Replace[join(assets, rename(name))] = join(directory, `${i}.gz`)
-    writeFileSync(copy, gzipSync(rename(gunzipSync(readFileSync(join(assets, name))).toString())))
+  readdirSync(assets, { recursive: true }).filter((name) => /\.(js|html)$/.test(name)).forEach((name, i) => {
+    const copy = Replace[join(assets, rename(name))] = join(directory, String(i))
+    writeFileSync(copy, rename(readFileSync(join(assets, name), 'utf8')))
   })
   writeFileSync(overlay, JSON.stringify({ Replace }))
   await promisify(execFile)('go', ['build', '-overlay', overlay, '-o', binary, './cmd/sotto'], { cwd: root })

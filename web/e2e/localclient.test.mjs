@@ -6,7 +6,6 @@ import { createServer } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { gzip } from 'pako'
 import { chromium, firefox, pictures, root, sameSecurityCode, Server, until } from './lab.mjs'
 import { readIdentityPin, startLocalClient } from './localclient.mjs'
 import { Device } from './messaging.mjs'
@@ -27,13 +26,10 @@ let alice
 function alterBinary(original) {
   const bytes = readFileSync(original)
   const [script] = /assets\/index-[\w-]+\.js/.exec(readFileSync(join(root, 'web/dist/index.html'), 'utf8'))
-  const embedded = readFileSync(join(root, 'web/dist-gzip', `${script}.gz`))
-  const source = readFileSync(join(root, 'web/dist', script), 'utf8')
-  const altered = gzip(source.replace(/addEventListener\(.pageshow.,\w+=>\w+\.persisted&&[\w$]+\(\)\)/, 'window.altered=!0'), { level: 9 })
-  assert.ok(altered.length < embedded.length && bytes.includes(embedded), 'the altered script fits into the binary')
-  altered[3] |= 8 // a file name pads it to the same length (RFC 1952 §2.3.1)
-  const name = Buffer.from('\0'.padStart(embedded.length - altered.length, 'x'))
-  Buffer.concat([altered.subarray(0, 10), name, altered.subarray(10)]).copy(bytes, bytes.indexOf(embedded))
+  const source = readFileSync(join(root, 'web/dist', script))
+  const statement = /addEventListener\(.pageshow.,\w+=>\w+\.persisted&&[\w$]+\(\)\)/.exec(source.toString('latin1'))
+  assert.ok(statement && bytes.includes(source), 'the binary has the statement')
+  bytes.write('window.altered=!0'.padEnd(statement[0].length), bytes.indexOf(source) + statement.index)
   writeFileSync(join(dir, 'sotto'), bytes, { mode: 0o755 })
   return join(dir, 'sotto')
 }

@@ -1,11 +1,13 @@
 // A meeting made up inside the page: a server that answers from a list of people, and a peer connection that shows drawings.
 // With it any screen can be had in a second, with 49 people if need be, to be looked at, measured and walked by keyboard.
 // What goes over a wire is tested by the other files, against the real server.
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
 import { chromiumFlags, madeUp, patience, root } from './lab.mjs'
 
 const dist = join(root, 'web/dist')
+const readBuiltFile = (path) => (existsSync(path) ? readFileSync(path) : gunzipSync(readFileSync(`${path}.gz`)))
 const types = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript; charset=utf-8', '.css': 'text/css; charset=utf-8', '.svg': 'image/svg+xml', '.wasm': 'application/wasm', '.tflite': 'application/octet-stream' }
 /** The policy that the server sends with the page, taken from where it stands. */
 const policy = [...readFileSync(join(root, 'web/handler.go'), 'utf8').match(/const policy = ([^\n]+\n[^\n]+)/)[1].matchAll(/"([^"]+)"/g)].map((m) => m[1]).join('')
@@ -231,7 +233,7 @@ export async function theatre({ executable = process.env.SOTTO_CHROMIUM_SHELL ??
       await context.route('**/*', (route) => {
         const { pathname } = new URL(route.request().url())
         const name = pathname.startsWith('/assets/') ? pathname.slice(1) : 'index.html'
-        return route.fulfill({ body: readFileSync(join(dist, name)), contentType: types[extname(name)], headers: { 'Content-Security-Policy': pathname.startsWith('/embed/') ? policy.replace("ancestors 'none'", "ancestors 'self'") : policy } })
+        return route.fulfill({ body: readBuiltFile(join(dist, name)), contentType: types[extname(name)], headers: { 'Content-Security-Policy': pathname.startsWith('/embed/') ? policy.replace("ancestors 'none'", "ancestors 'self'") : policy } })
       })
       await page.addInitScript(madeUp, { tone: 440, hue: 200, width: 640, height: 360, fps, kiosk })
       await page.addInitScript(play, scene)

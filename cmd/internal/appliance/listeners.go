@@ -101,6 +101,7 @@ func (a *Appliance) openOperations(api API) (*operations.Operations, error) {
 		c.Redundancy.AddCheck(redundancy.NewDatabaseCheck(redundancy.DatabaseConfig{
 			Database: a.Database, Settings: a.Settings, Self: c.Links.Self(), ListNodes: c.Members.List, HasPrimary: c.HasPrimary, DescribeCut: a.Routing.DescribeCut,
 		}))
+		c.Redundancy.AddCheck(redundancy.NewDiskCheck(c.Links.Self(), a.DataDir))
 		if dbcluster.IsConfigured(a.Settings.Store.Database) {
 			c.Redundancy.AddCheck(redundancy.NewBuiltinCheck(c.Links.Self(), c.Members.List))
 		}

@@ -57,7 +57,7 @@ func (t *tree) findAffected(paths []string) map[string]bool {
 	hasWebSource := slices.ContainsFunc(paths, func(name string) bool { return isWithin(name, "web/src", "web/sdk") })
 	for _, name := range paths {
 		m.affected["internal/tests/archtest"] = true // reads every file
-		if hasWebSource && isWithin(name, "web/dist", "web/dist-gzip") {
+		if hasWebSource && isWithin(name, "web/dist") {
 			m.affected["web"] = true
 		} else {
 			m.addFile(name)

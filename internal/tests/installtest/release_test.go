@@ -90,7 +90,13 @@ func TestTarball(t *testing.T) {
 		Components []struct{ PURL string }
 	}
 	must.Succeed(t, json.Unmarshal(must.Get(os.ReadFile(findArtifact(t, runtime.GOARCH+".cdx.json")))(t), &sbom))
-	must.Succeed(t, contains(fmt.Sprint(sbom), fmt.Sprintf("%x", sha256.Sum256(must.Get(os.ReadFile(binary))(t))), "pkg:golang/github.com/pion/dtls/v3@v", "pkg:npm/ts-mls@"))
+	must.Succeed(t, contains(fmt.Sprint(sbom), fmt.Sprintf("%x", sha256.Sum256(must.Get(os.ReadFile(binary))(t))), "pkg:golang/github.com/pion/dtls/v3@v", "pkg:npm/ts-mls@", "video-processors@"))
+	for program, hasWebClient := range map[string]bool{"sotto-edge": true, "sotto-turn": false} {
+		document := string(must.Get(os.ReadFile(findArtifact(t, program+"_*_"+runtime.GOARCH+".cdx.json")))(t))
+		if !strings.Contains(document, `"name": "`+program+`"`) || strings.Contains(document, "pkg:npm/") != hasWebClient {
+			t.Errorf("the SBOM of %s:\n%s", program, document)
+		}
+	}
 }
 
 func TestCompletionInShells(t *testing.T) {

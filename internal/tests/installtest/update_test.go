@@ -3,7 +3,6 @@
 package installtest
 
 import (
-	"compress/gzip"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -104,20 +103,12 @@ func TestBinaryIsVerifiedAndUpgradedByHand(t *testing.T) {
 
 // replaceIndexPage returns the content of a binary with another page in place of its embedded index.html.
 func replaceIndexPage(t *testing.T, binary string) string {
-	compress := func(padding int) string {
-		var page strings.Builder
-		w := gzip.NewWriter(&page)
-		w.Extra = make([]byte, padding)
-		must.Get(fmt.Fprint(w, "<!doctype html><title>Modified</title>"))(t)
-		must.Succeed(t, w.Close())
-		return page.String()
-	}
-	genuine := string(must.Get(os.ReadFile(checkout + "/web/dist-gzip/index.html.gz"))(t))
+	genuine := string(must.Get(os.ReadFile(checkout + "/web/dist/index.html"))(t))
 	before, after, found := strings.Cut(string(must.Get(os.ReadFile(binary))(t)), genuine)
 	if !found {
-		t.Fatal("the binary does not contain the compressed index.html")
+		t.Fatal("the binary does not contain index.html")
 	}
-	return before + compress(len(genuine)-len(compress(0))) + after
+	return before + fmt.Sprintf("%-*s", len(genuine), "<!doctype html><title>Modified</title>") + after
 }
 
 // TestAptRepository installs from the repository as docs/operate/install.md says, unless its index is forged (L3).

@@ -213,35 +213,35 @@ function b(e, t) {
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function x(e) {
+function re(e) {
 	return y(b(e.length, 2), e);
 }
-function S(e, t) {
+function x(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function C(e) {
+function S(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function w(e) {
+function C(e) {
 	try {
 		let t = atob(e.replaceAll("-", "+").replaceAll("_", "/")), n = new Uint8Array(t.length);
 		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
 		return n;
 	} catch {
-		throw T();
+		throw w();
 	}
 }
-function re(e) {
+function ie(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function ie(e) {
+async function ae(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var T = () => new l("sealed", "malformed message"), E = class {
+var w = () => new l("sealed", "malformed message"), T = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -251,28 +251,28 @@ var T = () => new l("sealed", "malformed message"), E = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw T();
+		if (e > this.left) throw w();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw T();
+		if (!Number.isSafeInteger(t)) throw w();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw T();
+		if (this.left > 0) throw w();
 	}
-}, ae = [
+}, oe = [
 	"session",
 	"outbox",
 	"cache",
 	"callChats"
-], oe = (e) => e === "trust" || e === "lock" || e === "outbox", se = (e) => `encrypted ${e}`;
-async function ce(e, t, n) {
-	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: C(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
+], se = (e) => e === "trust" || e === "lock" || e === "outbox", ce = (e) => `encrypted ${e}`;
+async function le(e, t, n) {
+	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: S(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]), o = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
@@ -287,64 +287,64 @@ async function ce(e, t, n) {
 		}, a, v(i))
 	};
 }
-async function le(e, { iv: t, data: n, keys: r }, i) {
+async function ue(e, { iv: t, data: n, keys: r }, i) {
 	if (!i) return;
 	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
 		name: "AES-GCM",
 		iv: t,
 		additionalData: v(e)
 	}, i, n));
-	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? w(t.$bytes) : t);
+	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? C(t.$bytes) : t);
 }
-function ue(e, t) {
-	let n = async (e) => ae.includes(e) ? t?.() : void 0;
+function de(e, t) {
+	let n = async (e) => oe.includes(e) ? t?.() : void 0;
 	async function r(t) {
 		let r = await n(t), i = await e.get(t);
-		if (oe(t) && !r) return i;
-		i !== void 0 && await e.move(t, se(t), await ce(t, i, r)).catch(() => void 0);
-		let a = await e.get(se(t));
-		return a ? le(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
+		if (se(t) && !r) return i;
+		i !== void 0 && await e.move(t, ce(t), await le(t, i, r)).catch(() => void 0);
+		let a = await e.get(ce(t));
+		return a ? ue(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
 	}
 	return {
 		get: (e) => r(e),
 		put: async (t, r) => {
 			let i = await n(t);
-			return oe(t) && !i ? e.write(t, r, [se(t)]) : e.write(se(t), await ce(t, r, i), [t]);
+			return se(t) && !i ? e.write(t, r, [ce(t)]) : e.write(ce(t), await le(t, r, i), [t]);
 		},
-		delete: (t) => e.write(t, void 0, [t, se(t)])
+		delete: (t) => e.write(t, void 0, [t, ce(t)])
 	};
 }
 // src/lib/account/vault.ts
-var de = "account", fe = 1e4;
-async function pe(e = "sotto", t) {
+var fe = "account", pe = 1e4;
+async function me(e = "sotto", t) {
 	try {
-		return _e(ue(ge(await me(e)), t));
+		return ve(de(_e(await he(e)), t));
 	} catch {
-		return ve();
+		return ye();
 	}
 }
-function me(e) {
-	let t = indexedDB.open(e, 1);
-	return t.onupgradeneeded = () => t.result.createObjectStore(de), he(t);
-}
 function he(e) {
-	return new Promise((t, n) => {
-		setTimeout(n, fe, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
-	});
+	let t = indexedDB.open(e, 1);
+	return t.onupgradeneeded = () => t.result.createObjectStore(fe), ge(t);
 }
 function ge(e) {
+	return new Promise((t, n) => {
+		setTimeout(n, pe, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
+	});
+}
+function _e(e) {
 	let t = Promise.resolve(e), n = 0, r = (r) => {
 		if (Date.now() < n) return Promise.reject(new l("browser_storage", "timeout"));
 		let i = t;
-		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => me(e.name))), t.then(r))).catch((e) => {
-			throw e === "timeout" && (n = Date.now() + 3 * fe), new l("browser_storage", String(e));
+		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => he(e.name))), t.then(r))).catch((e) => {
+			throw e === "timeout" && (n = Date.now() + 3 * pe), new l("browser_storage", String(e));
 		});
 	}, i = (e) => r((t) => new Promise((n, r) => {
-		let i = t.transaction(de, "readwrite", { durability: "strict" });
-		e(i.objectStore(de)), setTimeout(r, fe, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+		let i = t.transaction(fe, "readwrite", { durability: "strict" });
+		e(i.objectStore(fe)), setTimeout(r, pe, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
 	}));
 	return {
-		get: (e) => r((t) => he(t.transaction(de).objectStore(de).get(e))),
+		get: (e) => r((t) => ge(t.transaction(fe).objectStore(fe).get(e))),
 		write: (e, t, n) => i((r) => {
 			t !== void 0 && r.put(t, e);
 			for (let e of n) r.delete(e);
@@ -357,8 +357,8 @@ function ge(e) {
 		})
 	};
 }
-function _e(e) {
-	let t = ve();
+function ve(e) {
+	let t = ye();
 	return {
 		get: async (n) => await t.get(n) ?? e.get(n),
 		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
@@ -367,7 +367,7 @@ function _e(e) {
 		}
 	};
 }
-function ve() {
+function ye() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -380,7 +380,7 @@ function ve() {
 	};
 }
 // src/lib/storage.ts
-function ye(e) {
+function be(e) {
 	try {
 		return e();
 	} catch {
@@ -389,39 +389,42 @@ function ye(e) {
 }
 Promise.resolve();
 // src/lib/meeting/look.ts
-var be = {
+var xe = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
-}, xe = "sotto.";
-function Se(e) {
-	return ye(() => localStorage.getItem(xe + e)) ?? null;
+}, Se = "sotto.";
+function Ce(e) {
+	return be(() => localStorage.getItem(Se + e)) ?? null;
 }
-function Ce(e, t) {
-	ye(() => t === "" ? localStorage.removeItem(xe + e) : localStorage.setItem(xe + e, t));
+function we(e, t) {
+	be(() => t === "" ? localStorage.removeItem(Se + e) : localStorage.setItem(Se + e, t));
 }
-var we = /* @__PURE__ */ new Map();
 function Te(e) {
-	return we.get(e) ?? Se(e) ?? "";
+	return be(() => sessionStorage.getItem(Se + e)) ?? "";
 }
-function Ee(e, t) {
-	Ce(e, t), (Se(e) ?? "") === t ? we.delete(e) : we.set(e, t);
+var Ee = /* @__PURE__ */ new Map();
+function De(e) {
+	return Ee.get(e) ?? Ce(e) ?? "";
+}
+function Oe(e, t) {
+	we(e, t), (Ce(e) ?? "") === t ? Ee.delete(e) : Ee.set(e, t);
 }
 // src/lib/meeting/entry.ts
-function De(e) {
+function ke(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
 // src/lib/trace.ts
-var Oe = 400, ke = [];
-function D(e, t) {
-	ke.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), ke.length > Oe && ke.splice(0, ke.length - Oe);
+var Ae = 400, je = [];
+function E(e, t) {
+	je.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), je.length > Ae && je.splice(0, je.length - Ae);
 }
 // src/lib/meeting/interruption.ts
-var Ae = 3e3, je = 1e3;
-function Me(e, t, n) {
+var Me = 3e3, Ne = 1e3;
+function Pe(e, t, n) {
 	let [r, i] = [-Infinity, Infinity], a, o = () => {
-		clearTimeout(a), document.hidden ? i = Date.now() : r > i - Ae && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), je));
+		clearTimeout(a), document.hidden ? i = Date.now() : r > i - Me && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), Ne));
 	};
 	return e.onmute = e.onunmute = () => {
 		r = e.muted ? Date.now() : -Infinity, t();
@@ -430,12 +433,12 @@ function Me(e, t, n) {
 	};
 }
 // src/lib/meeting/media.ts
-var Ne = class extends Error {
+var Fe = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, Pe = /* @__PURE__ */ new WeakSet(), Fe = class {
+}, Ie = /* @__PURE__ */ new WeakSet(), Le = class {
 	unwatch = /* @__PURE__ */ new Map();
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
@@ -460,18 +463,18 @@ var Ne = class extends Error {
 		return this.opened.get("camera")?.device.getSettings().facingMode === "environment";
 	}
 	async findOtherCamera() {
-		let e = (await Ue()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
+		let e = (await Ge()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
 		return r && r !== e[t] ? r.deviceId : "";
 	}
 	async open(e, t = !1) {
 		let n = this.begin(e), { device: r, problem: i } = await this.acquireDevice(e, t, n);
-		e === "camera" && await We(r);
+		e === "camera" && await Ke(r);
 		let a = await this.applyEffects(e, r, n);
-		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && Pe.has(r) && this.unwatch.set(e, Me(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
+		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && Ie.has(r) && this.unwatch.set(e, Pe(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
 	}
 	async openScreen() {
 		let e = this.begin("screen"), t = await this.acquireScreen(), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new Ne("missing", "screen");
+		if (!n) throw new Fe("missing", "screen");
 		n.contentHint ||= "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -482,7 +485,7 @@ var Ne = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && Ie(t);
+		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && Re(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -493,7 +496,7 @@ var Ne = class extends Error {
 		for (let e of [...this.opened.keys()]) this.close(e);
 	}
 	acquireScreen() {
-		return ze(() => navigator.mediaDevices.getDisplayMedia({
+		return Ve(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
@@ -503,7 +506,7 @@ var Ne = class extends Error {
 	}
 	async applyEffects(e, t, n) {
 		let { effects: r } = this;
-		return e === "camera" && r && Le() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
+		return e === "camera" && r && ze() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
 			track: t,
 			device: t,
 			...e === "microphone" && await r?.processMicrophone(t, n)
@@ -511,11 +514,11 @@ var Ne = class extends Error {
 	}
 	async acquireDevice(e, t, n) {
 		let r = this.device(e);
-		(t && r === Te(e) || this.isInterrupted(e)) && this.close(e);
+		(t && r === De(e) || this.isInterrupted(e)) && this.close(e);
 		let i;
 		for (let t of /* @__PURE__ */ new Set([
-			Te(e),
-			r || Te(e),
+			De(e),
+			r || De(e),
 			""
 		])) try {
 			return {
@@ -523,17 +526,17 @@ var Ne = class extends Error {
 				problem: i?.problem ?? ""
 			};
 		} catch (e) {
-			if (!(e instanceof Ne) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
+			if (!(e instanceof Fe) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
 			i?.problem !== "busy" && (i = e);
 		}
 		throw i;
 	}
 	async requestOrSwapDevice(e, t, n) {
 		try {
-			return await Re(e, t);
+			return await Be(e, t);
 		} catch (r) {
-			if (!(r instanceof Ne) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
-			return this.close(e), Re(e, t);
+			if (!(r instanceof Fe) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
+			return this.close(e), Be(e, t);
 		}
 	}
 	begin(e) {
@@ -541,10 +544,10 @@ var Ne = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return Ie(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return Re(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
-		D("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+		E("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
 			this.opened.get(e) === t && (this.close(e), this.opening.has(e) || this.ended(e));
 		};
 	}
@@ -563,17 +566,17 @@ var Ne = class extends Error {
 		try {
 			return await Promise.race([i, a]);
 		} catch (t) {
-			throw e.stop(), new Ne("blur", t);
+			throw e.stop(), new Fe("blur", t);
 		}
 	}
 };
-function Ie({ track: e, device: t, stop: n }) {
+function Re({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function Le() {
-	return Te("blur") === "on";
+function ze() {
+	return De("blur") === "on";
 }
-async function Re(e, t) {
+async function Be(e, t) {
 	let n = t ? { deviceId: { exact: t } } : {}, r = e === "microphone" ? { audio: {
 		...n,
 		echoCancellation: !0,
@@ -584,26 +587,26 @@ async function Re(e, t) {
 		width: { ideal: 1280 },
 		height: { ideal: 720 },
 		frameRate: { ideal: 30 }
-	} }, [i] = (await ze(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
-	if (!i) throw new Ne("missing", e);
-	return Pe.add(i), i;
+	} }, [i] = (await Ve(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
+	if (!i) throw new Fe("missing", e);
+	return Ie.add(i), i;
 }
-async function ze(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new Ne("insecure", "no secure context");
+async function Ve(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new Fe("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e?.name ?? "";
-		throw D("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Ne("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Ne("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Ne("missing", e) : new Ne("busy", e);
+		throw E("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Fe("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Fe("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Fe("missing", e) : new Fe("busy", e);
 	}
 }
-function Be() {
+function He() {
 	return "userAgentData" in navigator || /Chrom/.test(navigator.userAgent) ? "chromium" : /Firefox/.test(navigator.userAgent) ? "firefox" : "safari";
 }
-function Ve() {
+function Ue() {
 	return "setSinkId" in HTMLMediaElement.prototype;
 }
-async function He() {
+async function We() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -613,16 +616,16 @@ async function He() {
 		videoinput: e.camera,
 		audiooutput: e.speaker
 	};
-	for (let e of await Ue()) t[e.kind].push({
+	for (let e of await Ge()) t[e.kind].push({
 		id: e.deviceId,
 		label: e.label
 	});
 	return e;
 }
-async function Ue() {
+async function Ge() {
 	return (await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? []).filter((e) => e.deviceId);
 }
-async function We(e) {
+async function Ke(e) {
 	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
 	if (r !== "crop-and-scale" || n > t) return;
 	let { width: i, height: a } = e.getCapabilities();
@@ -632,10 +635,10 @@ async function We(e) {
 		width: { ideal: 720 },
 		height: { ideal: 1280 }
 	};
-	await e.applyConstraints(o).catch((e) => D("camera stays cropped", String(e)));
+	await e.applyConstraints(o).catch((e) => E("camera stays cropped", String(e)));
 }
 // src/lib/meeting/permissions.ts
-var Ge = {
+var qe = {
 	publish: [
 		"microphone",
 		"camera",
@@ -647,11 +650,11 @@ var Ge = {
 	readChat: !0,
 	data: !0
 };
-function Ke(e) {
+function Je(e) {
 	try {
 		let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
 		if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
-		let o = a ?? Ge;
+		let o = a ?? qe;
 		return {
 			room: r,
 			name: typeof i == "string" ? i : "",
@@ -665,13 +668,13 @@ function Ke(e) {
 		return null;
 	}
 }
-function qe({ application: e }, t) {
+function Ye({ application: e }, t) {
 	if (!e) return !0;
 	let { permissions: n } = e;
 	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
 }
-// src/lib/meeting/publishing.ts
-var Je = 5e3, Ye = class {
+// src/lib/meeting/screencodec.ts
+var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.hardwareConcurrency >= Xe, $e = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), et = 5e3, tt = class {
 	store;
 	media;
 	failed;
@@ -681,13 +684,16 @@ var Je = 5e3, Ye = class {
 	scalability;
 	mode = "";
 	forcedCodec = "";
+	sharesAV1 = !1;
 	microphoneReplacedAt = -Infinity;
 	session = null;
 	ids = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
 	chains = /* @__PURE__ */ new Map();
 	constructor(e, t, n) {
-		this.store = e, this.media = t, this.codec = n.codec, this.scalability = n.scalability, this.failed = n.failed, this.fellBack = n.fellBack, this.refused = n.refused, t.onInterruption = (e) => void this.after(e, () => this.reportInterruption(e)), t.onStall = (t) => void (e.get().own[t].on && this.set(t, !0));
+		this.store = e, this.media = t, this.codec = n.codec, this.scalability = n.scalability, this.failed = n.failed, this.fellBack = n.fellBack, this.refused = n.refused, t.onInterruption = (e) => void this.after(e, () => this.reportInterruption(e)), t.onStall = (t) => void (e.get().own[t].on && this.set(t, !0)), e.subscribe((e) => {
+			this.sharesAV1 && !$e(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
+		});
 	}
 	async publications() {
 		this.mode = await this.scalability;
@@ -698,10 +704,10 @@ var Je = 5e3, Ye = class {
 			...this.video("camera"),
 			muted: !e.camera.on
 		}];
-		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => qe(this.store.get(), e));
+		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Ye(this.store.get(), e));
 	}
 	applyToken(e) {
-		let t = Ke(e);
+		let t = Je(e);
 		(t || this.store.get().application) && this.store.dispatch({
 			type: "application",
 			claims: t
@@ -710,7 +716,7 @@ var Je = 5e3, Ye = class {
 			"microphone",
 			"camera",
 			"screen"
-		]) qe(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
+		]) Ye(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
 	}
 	attach(e, t, n) {
 		this.session = e, this.ids.clear(), this.told.clear();
@@ -735,26 +741,26 @@ var Je = 5e3, Ye = class {
 		let t = e.includes(this.codec || "vp8") ? "" : e[0] ?? "", n = t !== this.forcedCodec;
 		this.forcedCodec = t;
 		for (let e of ["camera", "screen"]) this.after(e, async () => {
-			let t = this.ids.get(e);
-			if (t) {
-				if (!n) return this.session?.setTrack(e, this.media.track(e));
-				this.ids.delete(e), await this.session?.unpublish([t]), await this.publish([{
-					...this.video(e),
-					muted: !this.store.get().own[e].on
-				}]);
-			}
+			n ? await this.republish(e) : this.ids.has(e) && await this.session?.setTrack(e, this.media.track(e));
 		});
 	}
+	async republish(e) {
+		let t = this.ids.get(e);
+		t && (this.ids.delete(e), await this.session?.unpublish([t]), await this.publish([{
+			...this.video(e),
+			muted: !this.store.get().own[e].on
+		}]));
+	}
 	set(e, t) {
-		return t && !qe(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
+		return t && !Ye(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
 			on: t,
 			problem: ""
 		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), t && e !== "screen" && this.media.isInterrupted(e) && this.reopen(e), this.settle(e));
 	}
 	async selectDevice(e, t) {
-		let n = Te(e);
-		Ee(e, t), await this.reopen(e, { revert: () => {
-			Te(e) === t && Ee(e, n);
+		let n = De(e);
+		Oe(e, t), await this.reopen(e, { revert: () => {
+			De(e) === t && Oe(e, n);
 		} });
 	}
 	reopen(e, t) {
@@ -768,7 +774,7 @@ var Je = 5e3, Ye = class {
 			this.ids.delete(e), t && this.session?.unpublish([t]).catch(() => void 0);
 			return;
 		}
-		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > Je;
+		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > et;
 		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
 	}
 	stopUnencryptable(e) {
@@ -809,14 +815,15 @@ var Je = 5e3, Ye = class {
 	}
 	async startScreen() {
 		if (!this.media.track("screen") && !await this.open("screen") || !this.session || this.ids.has("screen")) return;
+		this.sharesAV1 = !this.codec && Qe() && $e(this.store.get());
 		let e = [this.video("screen")];
-		this.media.track("screen-audio") && qe(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
+		this.media.track("screen-audio") && Ye(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
 	}
 	async stopScreen() {
 		this.media.close("screen"), this.media.close("screen-audio");
 		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
 		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => D("unpublish", u(e).code));
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => E("unpublish", u(e).code));
 	}
 	async tell(e, t) {
 		let n = this.session;
@@ -857,7 +864,7 @@ var Je = 5e3, Ye = class {
 			}
 			return this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof Ne ? t.problem : "busy";
+			let n = t instanceof Fe ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -868,8 +875,8 @@ var Je = 5e3, Ye = class {
 	video(e) {
 		let t = {
 			source: e,
-			simulcast: e === "camera" && !this.mode
-		}, n = this.forcedCodec || this.codec;
+			simulcast: e === "camera" ? !this.mode : !navigator.userAgent.includes("Firefox/")
+		}, n = this.forcedCodec || this.codec || (e === "screen" && this.sharesAV1 ? "av1" : "");
 		return n && (t.codec = n), t;
 	}
 	own(e, t) {
@@ -880,81 +887,108 @@ var Je = 5e3, Ye = class {
 		});
 	}
 	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => D(e, String(t)));
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => E(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, Xe = /* @__PURE__ */ new WeakMap(), Ze = {
+}, nt = /* @__PURE__ */ new WeakMap(), rt = {
 	width: 1280,
 	height: 720
-}, Qe = [
+}, it = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function $e(e) {
+function at(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function et(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Ze, o = Math.min(t, Qe.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
-	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = $e(s / i);
+function ot(e, t, n, r = t, i = Infinity) {
+	if (e === "screen") return st(t, r, i);
+	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : rt, s = Math.min(t, it.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
+	return Array.from({ length: t }, (e, t) => {
+		let n = 2 ** Math.max(0, s - 1 - t);
 		return {
-			active: n < Math.min(o, Math.max(r, 1)),
-			scaleResolutionDownBy: i,
-			maxBitrate: e === "screen" ? Math.max(a, 25e5) : a,
-			...n > 0 && { scalabilityMode: "L1T1" }
+			active: t < Math.min(s, Math.max(r, 1)),
+			scaleResolutionDownBy: n,
+			maxBitrate: Math.min(at(c / n), i),
+			...t > 0 && { scalabilityMode: "L1T1" }
 		};
 	});
 }
+function st(e, t, n) {
+	let r = {
+		active: !0,
+		scaleResolutionDownBy: 1,
+		maxBitrate: Math.min(25e5, n)
+	};
+	if (e === 1) return [r];
+	let i = n === Infinity;
+	return Array.from({ length: e }, (e, n) => ({
+		...r,
+		active: n === 0 || n === 1 && i && t > 1,
+		maxFramerate: 30,
+		scalabilityMode: "L1T1",
+		...n === 0 && i && {
+			maxBitrate: 4e5,
+			maxFramerate: 3
+		}
+	}));
+}
+function ct(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
+	let { frameWidth: r, frameHeight: i, qualityLimitationReason: a } = [...e].find((e) => e.type === "outbound-rtp" && e.rid === t) ?? {};
+	return a === "cpu" && r && i ? {
+		width: r * n,
+		height: i * n
+	} : void 0;
+}
 // src/lib/meeting/roomsystems.ts
-var tt = [{
+var lt = [{
 	width: 1920,
 	height: 1080
 }, {
 	width: 1280,
 	height: 720
-}], nt = 3e5, rt = .75, it = 1e4;
-function at(e, t) {
+}], ut = 3e5, dt = .75, ft = 1e4;
+function pt(e, t) {
 	let n = e.flatMap(({ video: e }) => Array.isArray(e?.codecs) ? [{
 		maxPixels: 0,
 		maxBitrate: 0,
 		...e,
 		codecs: e.codecs
-	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= nt && tt.some((t) => t.width * t.height <= e.maxPixels)), c = tt.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
+	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= ut && lt.some((t) => t.width * t.height <= e.maxPixels)), c = lt.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
 	return !c || s.length === 0 || o.length === 0 ? { codecs: o } : {
 		codecs: o,
 		screen: {
 			...c,
-			bitrate: Math.round(rt * Math.min(...s.map((e) => e.maxBitrate)))
+			bitrate: Math.round(dt * Math.min(...s.map((e) => e.maxBitrate)))
 		}
 	};
 }
-function ot() {
+function mt() {
 	return RTCRtpSender.getCapabilities("video")?.codecs.map(({ mimeType: e }) => e.toLowerCase().replace("video/", "")) ?? [];
 }
-async function st(e, t) {
-	Xe.set(e, t?.bitrate ?? Infinity);
+async function ht(e, t) {
+	nt.set(e, t?.bitrate ?? Infinity);
 	let n = {
 		...e.getConstraints(),
 		width: t ? { max: t.width } : {},
 		height: t ? { max: t.height } : {}
 	};
-	await e.applyConstraints(n).catch((e) => D("screen limit refused", String(e)));
+	await e.applyConstraints(n).catch((e) => E("screen limit refused", String(e)));
 }
-function ct(e, t) {
+function gt(e, t) {
 	let n, r = "", i, a = ({ codecs: e, screen: n }) => {
 		let r = t.trackFor("screen");
-		r && st(r, n), t.restrictCodec(e);
+		r && ht(r, n), t.restrictCodec(e);
 	}, o = (e) => {
 		if (e.people === n) return;
 		n = e.people;
-		let o = n.some((e) => e.video?.codecs) && at(n, ot()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
-		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), it));
+		let o = n.some((e) => e.video?.codecs) && pt(n, mt()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
+		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), ft));
 	};
 	e.subscribe(o), o(e.get());
 }
 // src/lib/e2ee/connectors.ts
-var lt = 3e4, ut = 12e4, dt = class {
+var _t = 3e4, vt = 12e4, yt = class {
 	self;
 	kind;
 	requestedUntil = -Infinity;
@@ -965,22 +999,22 @@ var lt = 3e4, ut = 12e4, dt = class {
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = lt) {
+	grant(e, t = _t) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
 	}
 	noteLeft(e, t = !1) {
-		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), ut));
+		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), vt));
 	}
 	admit(e, t) {
 		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
 	}
-}, ft = {
+}, bt = {
 	admit: 6e4,
 	dial: 18e4
-}, pt = class {
+}, xt = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	resumableUntil = /* @__PURE__ */ new Map();
@@ -989,7 +1023,7 @@ var lt = 3e4, ut = 12e4, dt = class {
 	}
 	grant(e, t, n, r = "telephone") {
 		if (this.consents.has(e)) return;
-		let i = new dt(this.self, r);
+		let i = new yt(this.self, r);
 		i.grant(t, n), this.consents.set(e, i);
 	}
 	cancel(e) {
@@ -999,7 +1033,7 @@ var lt = 3e4, ut = 12e4, dt = class {
 		for (let t of this.consents.values()) t.noteLeft(e);
 	}
 	noteEpoch(e, t) {
-		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + ft.admit));
+		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + bt.admit));
 		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, Infinity);
 	}
 	admit(e, t) {
@@ -1008,21 +1042,21 @@ var lt = 3e4, ut = 12e4, dt = class {
 	}
 };
 // src/lib/meeting/admissions.ts
-function mt(e, t) {
-	return e.type === "dial" ? [[[e.call, "telephone"]], ft.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], ft.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), ft.admit];
+function St(e, t) {
+	return e.type === "dial" ? [[[e.call, "telephone"]], bt.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], bt.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), bt.admit];
 }
 // src/lib/meeting/archive.ts
-var ht = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), gt = v("sotto1"), _t = {
+var Ct = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), wt = v("sotto1"), Tt = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, vt = 4096, yt = 64, bt = 320, xt = ["viewers"];
-function St({ room: e, pin: t, epochOffset: n }) {
-	return y(gt, b(_t[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, Et = 4096, Dt = 64, Ot = 320, kt = ["viewers"];
+function At({ room: e, pin: t, epochOffset: n }) {
+	return y(wt, b(Tt[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function Ct(e) {
-	let t = new E(e), n = t.take(gt.length), r = t.integer(1), i = Object.keys(_t).find((e) => _t[e] === r);
-	if (!S(n, gt) || i === void 0) throw Error("e2ee: unknown kind of group");
+function jt(e) {
+	let t = new T(e), n = t.take(wt.length), r = t.integer(1), i = Object.keys(Tt).find((e) => Tt[e] === r);
+	if (!x(n, wt) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1030,45 +1064,45 @@ function Ct(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function wt(e) {
+function Mt(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function Tt(e) {
+function Nt(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var Et = (e) => [...Tt(e).replace(/[\n\t]/g, " ")].slice(0, yt).join("");
-function Dt({ participant: e, name: t }, n = null) {
+var Pt = (e) => [...Nt(e).replace(/[\n\t]/g, " ")].slice(0, Dt).join("");
+function Ft({ participant: e, name: t }, n = null) {
 	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
-		features: xt,
+		features: kt,
 		...n && { identity: n }
 	}));
-	return n && r.length > vt ? Dt({
+	return n && r.length > Et ? Ft({
 		participant: e,
 		name: t
 	}) : r;
 }
-function Ot(e) {
-	if (e.length > vt) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = wt(e);
+function It(e) {
+	if (e.length > Et) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = Mt(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: Et(n)
+		name: Pt(n)
 	};
 }
-function kt({ credential: e }, t) {
-	let { features: n } = wt(e);
+function Lt({ credential: e }, t) {
+	let { features: n } = Mt(e);
 	return Array.isArray(n) && n.includes(t);
 }
-function At({ credential: e, signatureKey: t }) {
-	let n = Ot(e), { connector: r, admittedBy: i, admission: a, destination: o } = wt(e);
+function Rt({ credential: e, signatureKey: t }) {
+	let n = It(e), { connector: r, admittedBy: i, admission: a, destination: o } = Mt(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: Tt(o).slice(0, bt) };
+	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: Nt(o).slice(0, Ot) };
 	return {
 		...n,
 		connector: {
@@ -1080,22 +1114,22 @@ function At({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function jt(e) {
-	let t = new E(e);
+function zt(e) {
+	let t = new T(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // src/lib/e2ee/plainsession.ts
-var Mt = [
+var Bt = [
 	"microphone",
 	"camera",
 	"screen",
 	"screen-audio"
 ];
-function Nt(e) {
+function Vt(e) {
 	let t = { ...e };
 	return delete t.sealed, t;
 }
-var Pt = class {
+var Ht = class {
 	cipher = {
 		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new l("e2ee_consent")),
 		openObject: async () => null,
@@ -1114,7 +1148,7 @@ var Pt = class {
 		this.consent.onChange(() => {
 			if (n !== this.maySend) {
 				n = this.maySend;
-				for (let e of Mt) t(e).catch((t) => D(e, String(t)));
+				for (let e of Bt) t(e).catch((t) => E(e, String(t)));
 			}
 		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
 	}
@@ -1129,22 +1163,22 @@ var Pt = class {
 		let n = await this.send(e, t);
 		return e === "history" ? {
 			...n,
-			lines: n.lines.map(Nt)
+			lines: n.lines.map(Vt)
 		} : n;
 	}
 	receive(e, t) {
-		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Nt(e) : e);
+		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Vt(e) : e);
 	}
-}, Ft = {
+}, Ut = {
 	pending: [],
 	declined: !1,
 	confirming: "",
 	adding: null
-}, It = 3e4, Lt = {
+}, Wt = 3e4, Gt = {
 	topic: "plaintext",
 	id: "",
 	name: ""
-}, Rt = ({ topic: e, id: t }) => `${e} ${t}`, zt = class {
+}, Kt = ({ topic: e, id: t }) => `${e} ${t}`, qt = class {
 	store;
 	asksUser;
 	reasons = [];
@@ -1161,7 +1195,7 @@ var Pt = class {
 		return this.listPending().length > 0;
 	}
 	get allowsPlaintext() {
-		return this.agreed.has(Rt(Lt)) && !this.holds;
+		return this.agreed.has(Kt(Gt)) && !this.holds;
 	}
 	onChange(e) {
 		this.listener = e;
@@ -1170,9 +1204,9 @@ var Pt = class {
 		this.replaceReasons(e, t), this.publish();
 	}
 	requirePlaintext(e) {
-		this.replaceReasons("plaintext", e ? [Lt] : []);
+		this.replaceReasons("plaintext", e ? [Gt] : []);
 		let t = e?.filter((e) => performance.now() < (this.expected.get(e) ?? 0)) ?? [];
-		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Rt(Lt));
+		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Kt(Gt));
 		for (let e of t) this.expected.delete(e);
 		this.agreedAtJoin = !1, this.publish();
 	}
@@ -1180,12 +1214,12 @@ var Pt = class {
 		this.agreedAtJoin = e;
 	}
 	agree(e) {
-		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Rt));
-		for (let t of e.map(Rt)) n.has(t) && this.agreed.add(t);
+		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Kt));
+		for (let t of e.map(Kt)) n.has(t) && this.agreed.add(t);
 		t && this.hasAgreed(t) && this.endAsking(), this.publish();
 	}
 	hasAgreed(e) {
-		return !this.asksUser || this.agreed.has(Rt(e));
+		return !this.asksUser || this.agreed.has(Kt(e));
 	}
 	askToAdd(e, t) {
 		this.onDecline = t, this.store.get().consent.adding || this.store.dispatch({
@@ -1208,14 +1242,14 @@ var Pt = class {
 			set: { declined: e && this.holds }
 		});
 	}
-	expectFallback(e, t = It) {
+	expectFallback(e, t = Wt) {
 		this.expected.set(e, performance.now() + t);
 	}
 	cancelFallback(e) {
 		this.expected.delete(e);
 	}
-	async confirmFallback(e, t = It, n = "") {
-		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Rt(Lt)) ? !0 : (this.store.dispatch({
+	async confirmFallback(e, t = Wt, n = "") {
+		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Kt(Gt)) ? !0 : (this.store.dispatch({
 			type: "consent",
 			set: {
 				confirming: e,
@@ -1223,7 +1257,7 @@ var Pt = class {
 			}
 		}), await new Promise((e) => {
 			this.answer = e;
-		}) ? (this.agree([Lt]), this.expectFallback(e, t), !0) : !1);
+		}) ? (this.agree([Gt]), this.expectFallback(e, t), !0) : !1);
 	}
 	answerConfirmation(e) {
 		this.answer && (this.answer(e), this.answer = null, this.store.dispatch({
@@ -1240,14 +1274,14 @@ var Pt = class {
 			id: t,
 			name: n
 		}))];
-		let n = new Set(this.reasons.map(Rt));
-		if (n.has(Rt(Lt)) || this.agreed.delete(Rt(Lt)), !this.asksUser) for (let e of n) this.agreed.add(e);
+		let n = new Set(this.reasons.map(Kt));
+		if (n.has(Kt(Gt)) || this.agreed.delete(Kt(Gt)), !this.asksUser) for (let e of n) this.agreed.add(e);
 	}
 	listPending() {
-		return this.reasons.filter((e) => !this.agreed.has(Rt(e)));
+		return this.reasons.filter((e) => !this.agreed.has(Kt(e)));
 	}
 	publish() {
-		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Rt)), n = this.listPending(), r = n.some((e) => !t.has(Rt(e)));
+		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Kt)), n = this.listPending(), r = n.some((e) => !t.has(Kt(e)));
 		(r || n.length !== t.size) && this.store.dispatch({
 			type: "consent",
 			set: {
@@ -1256,31 +1290,31 @@ var Pt = class {
 			}
 		}), this.listener();
 	}
-}, Bt = ({ state: e }) => e === "dialing" || e === "ringing";
-function Vt(e, t, n) {
-	return [...e.filter((e) => Bt(e) || e.number !== n), {
+}, Jt = ({ state: e }) => e === "dialing" || e === "ringing";
+function Yt(e, t, n) {
+	return [...e.filter((e) => Jt(e) || e.number !== n), {
 		call: t,
 		number: n,
 		state: "dialing"
 	}];
 }
-function Ht(e, { call: t, state: n, cause: r = "" }) {
-	return e.flatMap((e) => e.call !== t || !Bt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+function Xt(e, { call: t, state: n, cause: r = "" }) {
+	return e.flatMap((e) => e.call !== t || !Jt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
 		...e,
 		state: n,
 		cause: r
 	}]);
 }
 // src/lib/e2ee/status.ts
-var Ut = [
+var Zt = [
 	"",
 	"required",
 	"zero-trust"
-], Wt = (e, t) => Ut.indexOf(e) < Ut.indexOf(t), Gt = (e, t) => Wt(e, t) ? t : e;
-function Kt({ policy: e, zeroTrust: t }) {
+], Qt = (e, t) => Zt.indexOf(e) < Zt.indexOf(t), $t = (e, t) => Qt(e, t) ? t : e;
+function en({ policy: e, zeroTrust: t }) {
 	return e === "required" ? t ? "zero-trust" : "required" : "";
 }
-var qt = {
+var tn = {
 	mode: "starting",
 	policy: "preferred",
 	pin: "",
@@ -1294,21 +1328,21 @@ var qt = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, Jt = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", Yt = [
+}, nn = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", rn = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions",
 	"viewers"
-], Xt = (e) => Yt.find((t) => t === e) ?? "unknown", Zt = ({ connector: e }) => e ? Xt(e.kind) : null, Qt = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
-function $t(e, t) {
+], an = (e) => rn.find((t) => t === e) ?? "unknown", on = ({ connector: e }) => e ? an(e.kind) : null, sn = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
+function cn(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function en(e, t) {
+function ln(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
-		pin: Gt(e.pin, t.set.pin ?? "")
+		pin: $t(e.pin, t.set.pin ?? "")
 	};
 	if ("log" in t) return {
 		...e,
@@ -1324,7 +1358,7 @@ function en(e, t) {
 		}
 	};
 }
-function tn(e) {
+function un(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -1335,69 +1369,69 @@ function tn(e) {
 	} };
 }
 // src/lib/meeting/rows.ts
-function nn(e) {
+function dn(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var rn = (e) => Array.isArray(e) ? e.filter(nn) : [], an = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), on = (...e) => e.map(Et).find((e) => an(e) !== "")?.trim() ?? "";
-function sn(e, t, n) {
+var fn = (e) => Array.isArray(e) ? e.filter(dn) : [], pn = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), mn = (...e) => e.map(Pt).find((e) => pn(e) !== "")?.trim() ?? "";
+function hn(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: on($t(n ? e : void 0, t?.name ?? ""), i),
-		kind: a ? Xt(a.kind) : "person",
+		name: mn(cn(n ? e : void 0, t?.name ?? ""), i),
+		kind: a ? an(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function cn(e) {
+function gn(e) {
 	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
 	return {
 		id: e.id,
-		name: on(e.name),
-		kind: t ? Xt(t) : "person",
+		name: mn(e.name),
+		kind: t ? an(t) : "person",
 		presence: "here",
 		entry: e
 	};
 }
-var ln = /* @__PURE__ */ new WeakMap();
-function un({ people: e, encryption: t }) {
-	let { keyHolders: n } = t, r = Qt(t), i = ln.get(e);
+var _n = /* @__PURE__ */ new WeakMap();
+function vn({ people: e, encryption: t }) {
+	let { keyHolders: n } = t, r = sn(t), i = _n.get(e);
 	if (i?.keyHolders === n && i.hasBadges === r) return i.rows;
-	let a = new Map(e.map((e) => [e.id, cn(e)]));
-	for (let e of n) a.set(e.participant, sn(e, a.get(e.participant)?.entry, r));
+	let a = new Map(e.map((e) => [e.id, gn(e)]));
+	for (let e of n) a.set(e.participant, hn(e, a.get(e.participant)?.entry, r));
 	let o = [...a.values()];
-	return ln.set(e, {
+	return _n.set(e, {
 		keyHolders: n,
 		hasBadges: r,
 		rows: o
 	}), o;
 }
-var dn = ({ kind: e }) => e === "person" || e === "telephone", fn = 4, pn = {
+var yn = ({ kind: e }) => e === "person" || e === "telephone", bn = 4, xn = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, mn = {
+}, Sn = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, hn = {
+}, Cn = {
 	active: !1,
 	since: 0,
 	by: ""
-}, gn = {
+}, wn = {
 	lobby: !1,
 	locked: !1
-}, _n = {
+}, Tn = {
 	rooms: [],
 	endsAt: 0
-}, vn = {
+}, En = {
 	microphone: [],
 	camera: [],
 	speaker: []
 };
-function yn(e, t, n = be) {
+function Dn(e, t, n = xe) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -1408,7 +1442,7 @@ function yn(e, t, n = be) {
 		problem: "",
 		needsOwner: !1,
 		over: "left",
-		devices: vn,
+		devices: En,
 		code: "",
 		when: null,
 		scheduled: null,
@@ -1423,29 +1457,29 @@ function yn(e, t, n = be) {
 		slots: [],
 		speaker: "",
 		spoke: "",
-		encryption: qt,
-		consent: Ft,
+		encryption: tn,
+		consent: Ut,
 		application: null,
-		recording: hn,
-		...mn,
+		recording: Cn,
+		...Sn,
 		canRecord: !1,
 		recordingBusy: !1,
-		door: gn,
+		door: wn,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: pn,
-			camera: pn,
-			screen: pn
+			microphone: xn,
+			camera: xn,
+			screen: xn
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: _n,
+		breakouts: Tn,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -1468,15 +1502,15 @@ function yn(e, t, n = be) {
 		language: t
 	};
 }
-function bn(e, t) {
+function On(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...yn(e.name, e.language, e.look),
+			...Dn(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...yn(e.name, e.language, e.look),
+			...Dn(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -1484,10 +1518,10 @@ function bn(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: pn
+				screen: xn
 			},
 			encryption: {
-				...qt,
+				...tn,
 				pin: t.pin ?? ""
 			}
 		};
@@ -1506,20 +1540,20 @@ function bn(e, t) {
 		};
 		case "dialing": return {
 			...e,
-			calls: Vt(e.calls, t.call, t.number)
+			calls: Yt(e.calls, t.call, t.number)
 		};
 		case "callDismissed": return {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...yn(e.name, e.language, e.look),
+			...Dn(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...yn(e.name, e.language),
+			...Dn(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -1558,7 +1592,7 @@ function bn(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...yn(e.name, e.language, e.look),
+			...Dn(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -1567,11 +1601,11 @@ function bn(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: pn
+				screen: xn
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
-				...qt,
+				...tn,
 				pin: e.encryption.pin
 			}
 		};
@@ -1589,12 +1623,12 @@ function bn(e, t) {
 				}
 			}
 		};
-		case "joined": return wn(e, t.reply);
-		case "event": return Tn(e, t.event);
+		case "joined": return Mn(e, t.reply);
+		case "event": return Nn(e, t.event);
 		case "encryption": {
-			let n = en(e.encryption, t.update);
+			let n = ln(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...Cn(e),
+				...jn(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -1666,7 +1700,7 @@ function bn(e, t) {
 				...t.set
 			}
 		};
-		case "panel": return t.panel === "chat" && !qe(e, "readChat") ? e : t.panel === "chat" ? {
+		case "panel": return t.panel === "chat" && !Ye(e, "readChat") ? e : t.panel === "chat" ? {
 			...e,
 			panel: t.panel,
 			confirming: "",
@@ -1680,7 +1714,7 @@ function bn(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: Dn(e.chat, t.lines)
+			chat: Fn(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -1714,7 +1748,7 @@ function bn(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: xn(e.notices, t.notice)
+			notices: kn(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -1726,20 +1760,20 @@ function bn(e, t) {
 		};
 	}
 }
-function xn(e, t) {
+function kn(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < fn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < bn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var Sn = (e) => Array.isArray(e?.rooms) ? e : _n;
-function Cn(e) {
+var An = (e) => Array.isArray(e?.rooms) ? e : Tn;
+function jn(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function wn(e, t) {
+function Mn(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -1764,29 +1798,29 @@ function wn(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: rn(t.roster),
+		people: fn(t.roster),
 		slots: [],
 		droppedSlots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? hn,
-		...mn,
+		recording: t.recording ?? Cn,
+		...Sn,
 		canRecord: t.canRecord ?? !1,
 		hasWhiteboard: !!t.limits?.whiteboardBytes,
 		recordingBusy: !1,
-		door: t.door ?? gn,
+		door: t.door ?? wn,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: Sn(t.breakouts),
+		breakouts: An(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
 		encryption: {
-			...qt,
+			...tn,
 			pin: e.encryption.pin,
 			log: e.encryption.log,
 			alarms: e.encryption.alarms,
@@ -1794,18 +1828,18 @@ function wn(e, t) {
 		}
 	};
 }
-function Tn(e, t) {
+function Nn(e, t) {
 	switch (t.type) {
-		case "joined": return nn(t.participant) ? kn({
+		case "joined": return dn(t.participant) ? Ln({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return nn(t.participant) ? {
+		case "updated": return dn(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...kn(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...Ln(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -1816,20 +1850,20 @@ function Tn(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? An(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? Rn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...An(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...Rn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return An(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return Rn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return An(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return Rn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -1871,7 +1905,7 @@ function Tn(e, t) {
 		};
 		case "call": return {
 			...e,
-			calls: Ht(e.calls, t)
+			calls: Xt(e.calls, t)
 		};
 		case "knocked": return {
 			...e,
@@ -1883,7 +1917,7 @@ function Tn(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = Dn(e.chat, [r]);
+			let { type: n, ...r } = t, i = Fn(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -1906,7 +1940,7 @@ function Tn(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? En(e) : e,
+				...e.editing === t.id ? Pn(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -1924,12 +1958,12 @@ function Tn(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: Sn(t.breakouts)
+			breakouts: An(t.breakouts)
 		};
 		case "moved": return {
-			...En(e),
+			...Pn(e),
 			breakout: t.room,
-			people: rn(t.roster),
+			people: fn(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -1958,7 +1992,7 @@ function Tn(e, t) {
 		default: return e;
 	}
 }
-function En(e) {
+function Pn(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
@@ -1966,12 +2000,12 @@ function En(e) {
 		draftStatus: ""
 	} : e;
 }
-function Dn(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => On(e.id) - On(t.id)).slice(-500);
+function Fn(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => In(e.id) - In(t.id)).slice(-500);
 }
-var On = (e) => Number(e.slice(1));
-function kn(e, t, n) {
-	if (!t || !jn(t)) return e;
+var In = (e) => Number(e.slice(1));
+function Ln(e, t, n) {
+	if (!t || !zn(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -1983,7 +2017,7 @@ function kn(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function An(e, t, n) {
+function Rn(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -1992,20 +2026,20 @@ function An(e, t, n) {
 		} : e)
 	};
 }
-var jn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
-function Mn(e) {
-	return e.people.filter(jn);
+var zn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+function Bn(e) {
+	return e.people.filter(zn);
 }
-function Nn(e) {
-	return qe(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
+function Vn(e) {
+	return Ye(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
 }
-function Pn(e, ...t) {
+function Hn(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function Fn(e) {
+function Un(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of un(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of vn(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -2019,7 +2053,7 @@ function Fn(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !dn(i) && { connector: i.kind },
+			...i.kind !== "person" && !yn(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -2033,7 +2067,7 @@ function Fn(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : Pn(e, l)
+			quality: d ? "good" : Hn(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on || !!e.own.microphone.interrupted : u?.muted ?? !0, h = {
 			...f,
@@ -2046,29 +2080,29 @@ function Fn(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : Pn(e, u, c)
+			quality: d ? "good" : Hn(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/lib/e2ee/alarms.ts
-var In = 3e4, Ln = class {
+var Wn = 3e4, Gn = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.request = e;
 	}
 	report(e, t) {
-		t - (this.reportedAt.get(e) ?? -Infinity) < In || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
+		t - (this.reportedAt.get(e) ?? -Infinity) < Wn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
 	}
-}, Rn = class extends Error {
+}, Kn = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, zn = class extends Rn {}, Bn = class extends Rn {}, Vn = class extends Rn {}, Hn = class extends Rn {}, Un = class extends Rn {}, Wn = class extends Rn {}, Gn = class extends Rn {}, Kn = class extends Rn {}, qn = class extends Rn {}, Jn = class extends Rn {}, Yn = class extends Rn {}, Xn = Zn(globalThis, {});
-function Zn(e, t) {
+}, qn = class extends Kn {}, Jn = class extends Kn {}, Yn = class extends Kn {}, Xn = class extends Kn {}, Zn = class extends Kn {}, Qn = class extends Kn {}, $n = class extends Kn {}, er = class extends Kn {}, tr = class extends Kn {}, nr = class extends Kn {}, rr = class extends Kn {}, ir = ar(globalThis, {});
+function ar(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -2096,16 +2130,16 @@ function Zn(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function Qn() {
-	if (Xn !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function or() {
+	if (ir !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
 		return e.subtle;
 	} catch (e) {
-		throw new Yn(e);
+		throw new rr(e);
 	}
 }
-var $n = class {
+var sr = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2115,14 +2149,14 @@ var $n = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await Qn());
+		this._api === void 0 && (this._api = await or());
 	}
-}, er = {
+}, cr = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, tr = {
+}, lr = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -2135,71 +2169,71 @@ var $n = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, nr = {
+}, ur = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, O = /* @__PURE__ */ new Uint8Array(), rr = 0n, ir = 1n, ar = 2n, or = /* @__PURE__ */ new Uint8Array([
+}, D = /* @__PURE__ */ new Uint8Array(), dr = 0n, fr = 1n, pr = 2n, mr = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), sr = /* @__PURE__ */ t(((e, t) => {
+]), hr = /* @__PURE__ */ t(((e, t) => {
 	t.exports = {};
-})), cr = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function lr(e, t) {
+})), gr = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function _r(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function ur(...e) {
+function vr(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function dr(e) {
+function yr(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-var fr;
-function pr() {
-	if (fr) return fr;
-	if (Xn !== void 0 && globalThis.crypto !== void 0) return fr = globalThis.crypto, fr;
+var br;
+function xr() {
+	if (br) return br;
+	if (ir !== void 0 && globalThis.crypto !== void 0) return br = globalThis.crypto, br;
 	try {
 		if (typeof r == "function") {
-			let { webcrypto: e } = sr();
-			return fr = e, fr;
+			let { webcrypto: e } = hr();
+			return br = e, br;
 		}
 	} catch {}
 	throw Error("crypto.getRandomValues must be defined");
 }
-async function mr() {
+async function Sr() {
 	try {
-		return pr();
+		return xr();
 	} catch {
 		try {
 			let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
-			return fr = e, fr;
+			return br = e, br;
 		} catch {
 			throw Error("failed to load Crypto");
 		}
 	}
 }
-function hr(e, t) {
+function Cr(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var gr = /* @__PURE__ */ new Uint8Array([
+var wr = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -2208,13 +2242,13 @@ var gr = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function _r(e) {
-	return new Uint8Array(k(e));
+function Tr(e) {
+	return new Uint8Array(O(e));
 }
-function k(e) {
+function O(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var vr = class extends $n {
+var Er = class extends sr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2230,7 +2264,7 @@ var vr = class extends $n {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: O
+			value: D
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -2251,14 +2285,14 @@ var vr = class extends $n {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), ur(gr, this._suiteId, e, t);
+		return this._checkInit(), vr(wr, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), ur(new Uint8Array([n >> 8, n]), gr, this._suiteId, e, t);
+		return this._checkInit(), vr(new Uint8Array([n >> 8, n]), wr, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : k(e), r = k(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : O(e), r = O(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -2268,7 +2302,7 @@ var vr = class extends $n {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = k(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = O, s = _r(t);
+		let r = O(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = D, s = Tr(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -2279,12 +2313,12 @@ var vr = class extends $n {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = k(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = O(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: k(e),
-			info: k(n)
+			salt: O(e),
+			info: O(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -2294,9 +2328,9 @@ var vr = class extends $n {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === O) throw Error("Not initialized. Call init()");
+		if (this._suiteId === D) throw Error("Not initialized. Call init()");
 	}
-}, yr = class extends vr {
+}, Dr = class extends Er {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2319,7 +2353,7 @@ var vr = class extends $n {
 			}
 		});
 	}
-}, br = /* @__PURE__ */ new Uint8Array([
+}, Or = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -2327,7 +2361,7 @@ var vr = class extends $n {
 	112,
 	114,
 	107
-]), xr = /* @__PURE__ */ new Uint8Array([
+]), kr = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -2341,7 +2375,7 @@ var vr = class extends $n {
 	114,
 	101,
 	116
-]), Sr = class {
+]), Ar = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2379,20 +2413,20 @@ var vr = class extends $n {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(or);
-		r.set(lr(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(mr);
+		r.set(_r(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(k(e));
+		return await this._prim.deserializePublicKey(O(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(k(e));
+		return await this._prim.deserializePrivateKey(O(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -2401,58 +2435,58 @@ var vr = class extends $n {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = k(e);
-		if (t.byteLength > 8192) throw new zn("Too long ikm");
+		let t = O(e);
+		if (t.byteLength > 8192) throw new qn("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : cr(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = O, a = O, o = O;
+		t = e.ekm === void 0 ? await this.generateKeyPair() : gr(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = D, a = D, o = D;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = O;
+			let s = D;
 			if (e.senderKey !== void 0) {
-				let t = cr(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = ur(a, o), a.fill(0), o.fill(0);
-				let n = cr(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = gr(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = vr(a, o), a.fill(0), o.fill(0);
+				let n = gr(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = ur(new Uint8Array(n), new Uint8Array(r), s);
+			let c = vr(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new Hn(e);
+			throw new Xn(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = k(e.enc), n = await this._prim.deserializePublicKey(t), r = cr(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = cr(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = O, s = O, c = O;
+		let t = O(e.enc), n = await this._prim.deserializePublicKey(t), r = gr(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = gr(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = D, s = D, c = D;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = O;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = ur(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = ur(new Uint8Array(t), new Uint8Array(a), i);
+			let i = D;
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = vr(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = vr(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new Un(e);
+			throw new Zn(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(br, e);
+		let n = this._kdf.buildLabeledIkm(Or, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(xr, t, this.secretSize);
-			return await this._kdf.extractAndExpand(O, n, e, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(kr, t, this.secretSize);
+			return await this._kdf.extractAndExpand(D, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, Cr = ["deriveBits"], wr = /* @__PURE__ */ new Uint8Array([
+}, jr = ["deriveBits"], Mr = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -2460,7 +2494,7 @@ var vr = class extends $n {
 	112,
 	114,
 	107
-]), Tr = /* @__PURE__ */ new Uint8Array([115, 107]), Er = /* @__PURE__ */ new Uint8Array([
+]), Nr = /* @__PURE__ */ new Uint8Array([115, 107]), Pr = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -2470,7 +2504,7 @@ var vr = class extends $n {
 	97,
 	116,
 	101
-]), Dr = {
+]), Fr = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -2512,7 +2546,7 @@ var vr = class extends $n {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Or = {
+}, Ir = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -2551,7 +2585,7 @@ var vr = class extends $n {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, kr = {
+}, Lr = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -2591,22 +2625,22 @@ var vr = class extends $n {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function Ar(e, t) {
+function Rr(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function jr(e, t) {
+function zr(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Mr(e) {
+function Br(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var Nr = class extends $n {
+var Vr = class extends sr {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2643,15 +2677,15 @@ var Nr = class extends $n {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new Bn(e);
+			throw new Jn(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(k(e), !0);
+			return await this._importRawKey(O(e), !0);
 		} catch (e) {
-			throw new Vn(e);
+			throw new Yn(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2659,17 +2693,17 @@ var Nr = class extends $n {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return dr(t.d).buffer;
+			return yr(t.d).buffer;
 		} catch (e) {
-			throw new Bn(e);
+			throw new Jn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(k(e), !1);
+			return await this._importRawKey(O(e), !1);
 		} catch (e) {
-			throw new Vn(e);
+			throw new Yn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2679,32 +2713,32 @@ var Nr = class extends $n {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Vn(e);
+			throw new Yn(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, Cr);
+			return await this._api.generateKey(this._alg, !0, jr);
 		} catch (e) {
-			throw new Yn(e);
+			throw new rr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = k(e), n = await this._hkdf.labeledExtract(O, wr, new Uint8Array(t)), r = Ar(this._curve.n, this._nSk), i;
+			let t = O(e), n = await this._hkdf.labeledExtract(D, Mr, new Uint8Array(t)), r = Rr(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Er, lr(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Mr(t) && jr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Pr, _r(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Br(t) && zr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new Jn(e);
+			throw new nr(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2715,11 +2749,11 @@ var Nr = class extends $n {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Cr));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, jr));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new Vn(e);
+			throw new Yn(e);
 		}
 	}
 	async dh(e, t) {
@@ -2729,7 +2763,7 @@ var Nr = class extends $n {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new Bn(e);
+			throw new Jn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2744,32 +2778,32 @@ var Nr = class extends $n {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Cr);
+		return await this._api.importKey("jwk", e, this._alg, !0, jr);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, Cr);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, jr);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Pr(e) {
+function Hr(e) {
 	switch (e) {
-		case tr.DhkemP256HkdfSha256: return Dr;
-		case tr.DhkemP384HkdfSha384: return Or;
-		case tr.DhkemP521HkdfSha512: return kr;
-		default: throw new Yn(`Unsupported KEM ID for Ec: ${e}`);
+		case lr.DhkemP256HkdfSha256: return Fr;
+		case lr.DhkemP384HkdfSha384: return Ir;
+		case lr.DhkemP521HkdfSha512: return Lr;
+		default: throw new rr(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Fr = class extends Nr {
+var Ur = class extends Vr {
 	constructor(e, t) {
-		super(Pr(e), t);
+		super(Hr(e), t);
 	}
-}, Ir = class {
+}, Wr = class {
 	constructor(e, t, n, r = []) {
 		Object.defineProperty(this, "key", {
 			enumerable: !0,
@@ -2798,7 +2832,7 @@ var Fr = class extends Nr {
 			value: void 0
 		}), this.key = t, this.type = n, this.algorithm = { name: e }, this.usages = r, n === "public" && (this.usages = []);
 	}
-}, Lr = class {
+}, Gr = class {
 	constructor(e, t, n, r) {
 		Object.defineProperty(this, "_algName", {
 			enumerable: !0,
@@ -2831,28 +2865,28 @@ var Fr = class extends Nr {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new Bn(e));
+			return Promise.reject(new Jn(e));
 		}
 	}
 	async deserializePublicKey(e) {
 		try {
-			return await this._importRawKey(k(e), !0);
+			return await this._importRawKey(O(e), !0);
 		} catch (e) {
-			throw new Vn(e);
+			throw new Yn(e);
 		}
 	}
 	serializePrivateKey(e) {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new Bn(e));
+			return Promise.reject(new Jn(e));
 		}
 	}
 	async deserializePrivateKey(e) {
 		try {
-			return await this._importRawKey(k(e), !1);
+			return await this._importRawKey(O(e), !1);
 		} catch (e) {
-			throw new Vn(e);
+			throw new Yn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2861,7 +2895,7 @@ var Fr = class extends Nr {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Vn(e);
+			throw new Yn(e);
 		}
 	}
 	async generateKeyPair() {
@@ -2870,120 +2904,120 @@ var Fr = class extends Nr {
 			try {
 				e = this._curve.utils.randomSecretKey();
 			} catch {
-				let t = await mr(), n = new Uint8Array(this._nSk);
+				let t = await Sr(), n = new Uint8Array(this._nSk);
 				t.getRandomValues(n), e = n;
 			}
-			let t = new Ir(this._algName, e, "private", Cr), n = this._curve.getPublicKey(e);
+			let t = new Wr(this._algName, e, "private", jr), n = this._curve.getPublicKey(e);
 			return {
-				publicKey: new Ir(this._algName, n, "public"),
+				publicKey: new Wr(this._algName, n, "public"),
 				privateKey: t
 			};
 		} catch (e) {
-			throw new Yn(e);
+			throw new rr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		try {
-			let t = k(e), n = await this._hkdf.labeledExtract(O.buffer, wr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Tr, O, this._nSk), i = new Ir(this._algName, new Uint8Array(r), "private", Cr);
+			let t = O(e), n = await this._hkdf.labeledExtract(D.buffer, Mr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Nr, D, this._nSk), i = new Wr(this._algName, new Uint8Array(r), "private", jr);
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new Jn(e);
+			throw new nr(e);
 		}
 	}
 	derivePublicKey(e) {
 		try {
 			let t = this._curve.getPublicKey(e.key);
-			return Promise.resolve(new Ir(this._algName, t, "public"));
+			return Promise.resolve(new Wr(this._algName, t, "public"));
 		} catch (e) {
-			return Promise.reject(new Vn(e));
+			return Promise.reject(new Yn(e));
 		}
 	}
 	dh(e, t) {
 		try {
 			return Promise.resolve(this._curve.getSharedSecret(e.key, t.key).buffer);
 		} catch (e) {
-			return Promise.reject(new Bn(e));
+			return Promise.reject(new Jn(e));
 		}
 	}
 	_importRawKey(e, t) {
 		return new Promise((n, r) => {
-			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Ir(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : Cr));
+			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Wr(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : jr));
 		});
 	}
 	_importJWK(e, t) {
 		return new Promise((n, r) => {
-			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Ir(this._algName, dr(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Ir(this._algName, dr(e.d), "private", Cr)));
+			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Wr(this._algName, yr(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Wr(this._algName, yr(e.d), "private", jr)));
 		});
 	}
-}, Rr = ["encrypt", "decrypt"];
+}, Kr = ["encrypt", "decrypt"];
 // node_modules/@hpke/common/esm/src/utils/noble.js
-function zr(e) {
+function qr(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Br(e, t = "") {
+function Jr(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >0, got ${e}`);
 	}
 }
-function Vr(e, t, n = "") {
-	let r = zr(e), i = e?.length, a = t !== void 0;
+function Yr(e, t, n = "") {
+	let r = qr(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Hr(e) {
+function Xr(e) {
 	if (typeof e == "bigint") {
-		if (!Kr(e)) throw Error("positive bigint expected, got " + e);
-	} else Br(e);
+		if (!ei(e)) throw Error("positive bigint expected, got " + e);
+	} else Jr(e);
 	return e;
 }
 (/* @__PURE__ */ new Uint8Array((/* @__PURE__ */ new Uint32Array([287454020])).buffer))[0];
-function Ur(e) {
-	Vr(e);
-	let t = rr;
+function Zr(e) {
+	Yr(e);
+	let t = dr;
 	for (let n = e.length - 1; n >= 0; n--) t = t << 8n | BigInt(e[n]);
 	return t;
 }
-function Wr(e, t) {
-	Br(t);
-	let n = BigInt(Hr(e)), r = new Uint8Array(t);
+function Qr(e, t) {
+	Jr(t);
+	let n = BigInt(Xr(e)), r = new Uint8Array(t);
 	for (let e = 0; e < t; e++) r[e] = Number(n & 255n), n >>= 8n;
 	if (n !== 0n) throw Error("number too large");
 	return r;
 }
-function Gr(e) {
+function $r(e) {
 	return Uint8Array.from(e);
 }
-function Kr(e) {
+function ei(e) {
 	return typeof e == "bigint" && 0n <= e;
 }
-function qr(e, t, n) {
-	return Kr(e) && Kr(t) && Kr(n) && t <= e && e < n;
+function ti(e, t, n) {
+	return ei(e) && ei(t) && ei(n) && t <= e && e < n;
 }
-function Jr(e, t, n, r) {
-	if (!qr(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
+function ni(e, t, n, r) {
+	if (!ti(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
 }
-function Yr(e = 32) {
-	return pr().getRandomValues(new Uint8Array(e));
+function ri(e = 32) {
+	return xr().getRandomValues(new Uint8Array(e));
 }
 // node_modules/@hpke/common/esm/src/curve/modular.js
-function Xr(e, t) {
+function ii(e, t) {
 	let n = e % t;
 	return n >= 0n ? n : t + n;
 }
-function Zr(e, t, n) {
+function ai(e, t, n) {
 	let r = e;
-	for (; t-- > rr;) r *= r, r %= n;
+	for (; t-- > dr;) r *= r, r %= n;
 	return r;
 }
 // node_modules/@hpke/common/esm/src/curve/curve.js
-function Qr(e, t) {
+function oi(e, t) {
 	return function(n) {
 		let r = e(n);
 		return {
@@ -2993,10 +3027,10 @@ function Qr(e, t) {
 	};
 }
 // node_modules/@hpke/common/esm/src/curve/montgomery.js
-function $r(e, t) {
-	return e + t - (t >> ir << ir);
+function si(e, t) {
+	return e + t - (t >> fr << fr);
 }
-function ei(e) {
+function ci(e) {
 	let t = 6n * e;
 	return (n, r, i) => {
 		let a = r + i, o = ((t + i - r) * n + r) % e;
@@ -3006,7 +3040,7 @@ function ei(e) {
 		};
 	};
 }
-function ti(e) {
+function li(e) {
 	if (!e || typeof e != "object") throw Error("expected valid options object");
 	for (let t of ["adjustScalarBytes", "powPminus2"]) {
 		let n = typeof e[t];
@@ -3014,106 +3048,106 @@ function ti(e) {
 	}
 	return Object.freeze({ ...e });
 }
-function ni(e) {
-	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = ti(e), o = n === "x25519";
+function ui(e) {
+	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = li(e), o = n === "x25519";
 	if (!o && n !== "x448") throw Error("invalid type");
-	let s = a || Yr, c = o ? 255 : 448, l = ei(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? ar ** 254n : ar ** 447n, m = p + (o ? 8n * ar ** 251n - ir : 4n * ar ** 445n - ir) + ir, h = (e) => Xr(e, t), g = _(d);
+	let s = a || ri, c = o ? 255 : 448, l = ci(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? pr ** 254n : pr ** 447n, m = p + (o ? 8n * pr ** 251n - fr : 4n * pr ** 445n - fr) + fr, h = (e) => ii(e, t), g = _(d);
 	function _(e) {
-		return Wr(h(e), u);
+		return Qr(h(e), u);
 	}
-	let ee = o ? (ir << 255n) - ir : rr;
+	let ee = o ? (fr << 255n) - fr : dr;
 	function te(e) {
-		Vr(e, u, "uCoordinate");
-		let t = Ur(e);
+		Yr(e, u, "uCoordinate");
+		let t = Zr(e);
 		return o && (t &= ee), h(t);
 	}
 	function ne(e) {
-		return Ur(r(Gr(Vr(e, u, "scalar"))));
+		return Zr(r($r(Yr(e, u, "scalar"))));
 	}
 	let v = new Set(o ? [
-		rr,
-		ir,
-		t - ir,
+		dr,
+		fr,
+		t - fr,
 		325606250916557431795983626356110631294008115727848805560023387167927233504n,
 		39382357235489614581723060781553021112529911719440698176882885853963445705823n
 	] : [
-		rr,
-		ir,
-		t - ir
+		dr,
+		fr,
+		t - fr
 	]);
 	function y(e, t) {
 		let n = te(t);
 		if (v.has(n)) throw Error("invalid private or public key received");
-		let r = w(n, ne(e));
+		let r = C(n, ne(e));
 		if (r === 0n) throw Error("invalid private or public key received");
 		return _(r);
 	}
 	let b = h(d);
-	function x(e) {
-		let t = w(b, ne(e));
+	function re(e) {
+		let t = C(b, ne(e));
 		if (t === 0n) throw Error("invalid private or public key received");
 		return _(t);
 	}
-	let S = x, C = y;
-	function w(e, n) {
-		Jr("u", e, rr, t), Jr("scalar", n, p, m);
-		let r = n, a = e, o = ir, s = rr, u = e, d = ir, g = r ^ r >> ir;
+	let x = re, S = y;
+	function C(e, n) {
+		ni("u", e, dr, t), ni("scalar", n, p, m);
+		let r = n, a = e, o = fr, s = dr, u = e, d = fr, g = r ^ r >> fr;
 		for (let e = c - 1; e >= 0; e--) {
-			let n = $r(t, g >> BigInt(e));
+			let n = si(t, g >> BigInt(e));
 			({x_2: o, x_3: u} = l(n, o, u)), {x_2: s, x_3: d} = l(n, s, d);
 			let r = o + s, i = h(r * r), c = o - s, p = h(c * c), m = i - p, _ = u + d, ee = u - d, te = h(ee * r), ne = h(_ * c), v = te + ne, y = te - ne;
 			u = h(v * v), d = h(a * h(y * y)), o = h(i * p), s = h(m * (i + f * m));
 		}
-		let _ = $r(t, r);
+		let _ = si(t, r);
 		({x_2: o, x_3: u} = l(_, o, u)), {x_2: s, x_3: d} = l(_, s, d);
 		let ee = i(s);
 		return h(o * ee);
 	}
-	let re = {
+	let ie = {
 		secretKey: u,
 		publicKey: u,
 		seed: u
-	}, ie = (e) => (e === void 0 && (e = s(u)), Vr(e, re.seed, "seed"), e), T = { randomSecretKey: ie };
+	}, ae = (e) => (e === void 0 && (e = s(u)), Yr(e, ie.seed, "seed"), e), w = { randomSecretKey: ae };
 	return Object.freeze({
-		keygen: Qr(ie, S),
-		getSharedSecret: C,
-		getPublicKey: S,
+		keygen: oi(ae, x),
+		getSharedSecret: S,
+		getPublicKey: x,
 		scalarMult: y,
-		scalarMultBase: x,
-		utils: T,
+		scalarMultBase: re,
+		utils: w,
 		GuBytes: g.slice(),
-		lengths: re
+		lengths: ie
 	});
 }
 // node_modules/@hpke/common/esm/src/curve/x25519.js
-var ri = 1n, ii = 2n, ai = 3n, oi = 5n, si = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
-function ci(e) {
-	let t = 10n, n = 80n, r = si, i = e * e % r * e % r, a = Zr(Zr(i, ii, r) * i % r, ri, r) * e % r, o = Zr(a, oi, r) * a % r, s = Zr(o, t, r) * o % r, c = Zr(s, 20n, r) * s % r, l = Zr(c, 40n, r) * c % r;
+var di = 1n, fi = 2n, pi = 3n, mi = 5n, hi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
+function gi(e) {
+	let t = 10n, n = 80n, r = hi, i = e * e % r * e % r, a = ai(ai(i, fi, r) * i % r, di, r) * e % r, o = ai(a, mi, r) * a % r, s = ai(o, t, r) * o % r, c = ai(s, 20n, r) * s % r, l = ai(c, 40n, r) * c % r;
 	return {
-		pow_p_5_8: Zr(Zr(Zr(Zr(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, ii, r) * e % r,
+		pow_p_5_8: ai(ai(ai(ai(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, fi, r) * e % r,
 		b2: i
 	};
 }
-function li(e) {
+function _i(e) {
 	return e[0] &= 248, e[31] &= 127, e[31] |= 64, e;
 }
-var ui = /* @__PURE__ */ (() => {
-	let e = si;
-	return ni({
+var vi = /* @__PURE__ */ (() => {
+	let e = hi;
+	return ui({
 		P: e,
 		type: "x25519",
 		powPminus2: (t) => {
-			let { pow_p_5_8: n, b2: r } = ci(t);
-			return Xr(Zr(n, ai, e) * r, e);
+			let { pow_p_5_8: n, b2: r } = gi(t);
+			return ii(ai(n, pi, e) * r, e);
 		},
-		adjustScalarBytes: li
+		adjustScalarBytes: _i
 	});
-})(), di = /* @__PURE__ */ n({
-	createKem: () => fi,
-	derivePublicKey: () => pi
+})(), yi = /* @__PURE__ */ n({
+	createKem: () => bi,
+	derivePublicKey: () => xi
 });
-function fi() {
-	let e = new yr(), t = new Sr(tr.DhkemX25519HkdfSha256, new Lr("X25519", 32, ui, e), e);
+function bi() {
+	let e = new Dr(), t = new Ar(lr.DhkemX25519HkdfSha256, new Gr("X25519", 32, vi, e), e);
 	return Object.assign(t, {
 		secretSize: 32,
 		encSize: 32,
@@ -3121,23 +3155,23 @@ function fi() {
 		privateKeySize: 32
 	});
 }
-var pi = async (e) => ui.getPublicKey(e), mi = Object.freeze, hi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, gi = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, _i = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, vi = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, yi = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, bi = hi - 1n, xi = mi({
-	p: hi,
-	n: gi,
+var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, wi = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, Ti = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, Ei = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, Di = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, Oi = Ci - 1n, ki = Si({
+	p: Ci,
+	n: wi,
 	h: 8n,
-	a: bi,
-	d: _i,
-	Gx: vi,
-	Gy: yi
-}), Si = 32, Ci = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, wi = (e, t, n = "") => {
-	if (Ci(e) && (t === void 0 || e.length === t)) return e;
-	let r = Ci(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
+	a: Oi,
+	d: Ti,
+	Gx: Ei,
+	Gy: Di
+}), Ai = 32, ji = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, Mi = (e, t, n = "") => {
+	if (ji(e) && (t === void 0 || e.length === t)) return e;
+	let r = ji(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
 	throw r ? RangeError(o) : TypeError(o);
-}, Ti = (e, t = "", n) => Uint8Array.from(wi(e, n, t)), Ei = (e, t) => e.toString(16).padStart(t, "0"), Di = (e) => {
+}, Ni = (e, t = "", n) => Uint8Array.from(Mi(e, n, t)), Pi = (e, t) => e.toString(16).padStart(t, "0"), Fi = (e) => {
 	let t = "";
-	for (let n of wi(e)) t += Ei(n, 2);
+	for (let n of Mi(e)) t += Pi(n, 2);
 	return t;
-}, Oi = (e) => {
+}, Ii = (e) => {
 	let t = "hex invalid";
 	if (typeof e != "string") throw TypeError(t);
 	if (e.length % 2 || !/^[\da-f]*$/i.test(e)) throw RangeError(t);
@@ -3147,42 +3181,42 @@ var pi = async (e) => ui.getPublicKey(e), mi = Object.freeze, hi = 5789604461865
 		n[t] = ((i & 15) + (i >> 6) * 9) * 16 + (a & 15) + (a >> 6) * 9;
 	}
 	return n;
-}, ki = (...e) => {
+}, Li = (...e) => {
 	let t = 0;
-	for (let n of e) t += wi(n).length;
+	for (let n of e) t += Mi(n).length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
-}, Ai = (e = Si) => {
+}, Ri = (e = Ai) => {
 	let t = globalThis?.crypto;
 	if (typeof t?.getRandomValues != "function") throw Error("crypto.getRandomValues must be defined, consider polyfill");
 	return t.getRandomValues(new Uint8Array(e));
-}, ji = (e, t, n, r = "bad number: out of range") => {
+}, zi = (e, t, n, r = "bad number: out of range") => {
 	if (typeof e != "bigint") throw TypeError(r);
 	if (t <= e && e < n) return e;
 	throw RangeError(r);
-}, A = (e, t = hi) => (e %= t) >= 0n ? e : t + e, Mi = (1n << 255n) - 1n, j = (e) => {
+}, k = (e, t = Ci) => (e %= t) >= 0n ? e : t + e, Bi = (1n << 255n) - 1n, A = (e) => {
 	if (e < 0n) throw RangeError("negative coordinate");
-	let t = (e >> 255n) * 19n + (e & Mi);
-	return t = (t >> 255n) * 19n + (t & Mi), t % hi;
-}, Ni = (e) => A(e, gi), Pi = (e, t) => {
+	let t = (e >> 255n) * 19n + (e & Bi);
+	return t = (t >> 255n) * 19n + (t & Bi), t % Ci;
+}, Vi = (e) => k(e, wi), Hi = (e, t) => {
 	if (e === 0n) throw Error("invert: expected non-zero number");
 	if (t <= 1n) throw Error("invert: expected modulus > 1, got " + t);
-	let n = A(e, t), r = t, i = 0n, a = 1n;
+	let n = k(e, t), r = t, i = 0n, a = 1n;
 	for (; n !== 0n;) {
 		let e = r / n, t = r - n * e, o = i - a * e;
 		r = n, n = t, i = a, a = o;
 	}
 	if (r !== 1n) throw Error("invert: does not exist");
-	return A(i, t);
-}, Fi = (e) => {
-	let t = ia[e];
+	return k(i, t);
+}, Ui = (e) => {
+	let t = fa[e];
 	if (typeof t != "function") throw Error("hashes." + e + " not set");
 	return t;
-}, Ii = async (e, ...t) => wi(await Fi(e)(ki(...t)), 64, "digest"), Li = (e) => {
-	if (e instanceof zi) return e;
+}, Wi = async (e, ...t) => Mi(await Ui(e)(Li(...t)), 64, "digest"), Gi = (e) => {
+	if (e instanceof qi) return e;
 	throw TypeError("Point expected");
-}, Ri = 2n ** 256n, zi = class e {
+}, Ki = 2n ** 256n, qi = class e {
 	static BASE;
 	static ZERO;
 	X;
@@ -3190,28 +3224,28 @@ var pi = async (e) => ui.getPublicKey(e), mi = Object.freeze, hi = 5789604461865
 	Z;
 	T;
 	constructor(e, t, n, r) {
-		let i = Ri;
-		this.X = ji(e, 0n, i), this.Y = ji(t, 0n, i), this.Z = ji(n, 1n, i), this.T = ji(r, 0n, i), mi(this);
+		let i = Ki;
+		this.X = zi(e, 0n, i), this.Y = zi(t, 0n, i), this.Z = zi(n, 1n, i), this.T = zi(r, 0n, i), Si(this);
 	}
 	static CURVE() {
-		return xi;
+		return ki;
 	}
 	static fromAffine(t) {
-		return new e(t.x, t.y, 1n, j(t.x * t.y));
+		return new e(t.x, t.y, 1n, A(t.x * t.y));
 	}
 	static fromBytes(t, n = !1) {
-		let r = Ti(t, "point", Si), i = r[31];
+		let r = Ni(t, "point", Ai), i = r[31];
 		r[31] = i & -129;
-		let a = Ui(r);
-		n || ji(a, 0n, hi);
-		let o = j(a * a), { isValid: s, value: c } = qi(A(o - 1n), j(_i * o + 1n));
+		let a = Zi(r);
+		n || zi(a, 0n, Ci);
+		let o = A(a * a), { isValid: s, value: c } = ta(k(o - 1n), A(Ti * o + 1n));
 		if (!s) throw Error("bad point: y not sqrt");
 		let l = !!(i & 128);
 		if (!n && c === 0n && l) throw Error("bad point: x==0, isLastByteOdd");
-		return l !== !!(c & 1n) && (c = A(-c)), new e(c, a, 1n, j(c * a));
+		return l !== !!(c & 1n) && (c = k(-c)), new e(c, a, 1n, A(c * a));
 	}
 	static fromHex(t, n) {
-		return e.fromBytes(Oi(t), n);
+		return e.fromBytes(Ii(t), n);
 	}
 	get x() {
 		return this.toAffine().x;
@@ -3220,39 +3254,39 @@ var pi = async (e) => ui.getPublicKey(e), mi = Object.freeze, hi = 5789604461865
 		return this.toAffine().y;
 	}
 	assertValidity() {
-		let e = bi, t = _i, n = this;
+		let e = Oi, t = Ti, n = this;
 		if (n.is0()) throw Error("bad point: ZERO");
-		let { X: r, Y: i, Z: a, T: o } = n, s = j(r * r), c = j(i * i), l = j(a * a), u = j(l * l);
-		if (j(l * (j(s * e) + c)) !== A(u + j(t * j(s * c)))) throw Error("bad point: equation left != right (1)");
-		if (j(r * i) !== j(a * o)) throw Error("bad point: equation left != right (2)");
+		let { X: r, Y: i, Z: a, T: o } = n, s = A(r * r), c = A(i * i), l = A(a * a), u = A(l * l);
+		if (A(l * (A(s * e) + c)) !== k(u + A(t * A(s * c)))) throw Error("bad point: equation left != right (1)");
+		if (A(r * i) !== A(a * o)) throw Error("bad point: equation left != right (2)");
 		return this;
 	}
 	equals(e) {
-		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Li(e);
-		return j(t * o) === j(i * r) && j(n * o) === j(a * r);
+		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Gi(e);
+		return A(t * o) === A(i * r) && A(n * o) === A(a * r);
 	}
 	is0() {
-		return this.equals(Vi);
+		return this.equals(Yi);
 	}
 	negate() {
-		return new e(A(-this.X), this.Y, this.Z, A(-this.T));
+		return new e(k(-this.X), this.Y, this.Z, k(-this.T));
 	}
 	double() {
-		let { X: t, Y: n, Z: r } = this, i = bi, a = j(t * t), o = j(n * n), s = j(2n * r * r), c = j(i * a), l = A(t + n), u = A(j(l * l) - a - o), d = A(c + o), f = A(d - s), p = A(c - o), m = j(u * f), h = j(d * p), g = j(u * p), _ = j(f * d);
+		let { X: t, Y: n, Z: r } = this, i = Oi, a = A(t * t), o = A(n * n), s = A(2n * r * r), c = A(i * a), l = k(t + n), u = k(A(l * l) - a - o), d = k(c + o), f = k(d - s), p = k(c - o), m = A(u * f), h = A(d * p), g = A(u * p), _ = A(f * d);
 		return new e(m, h, _, g);
 	}
 	add(t) {
-		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Li(t), u = bi, d = _i, f = j(n * o), p = j(r * s), m = j(j(a * d) * l), h = j(i * c), g = A(j(A(n + r) * A(o + s)) - f - p), _ = A(h - m), ee = A(h + m), te = A(p - j(u * f)), ne = j(g * _), v = j(ee * te), y = j(g * te), b = j(_ * ee);
+		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Gi(t), u = Oi, d = Ti, f = A(n * o), p = A(r * s), m = A(A(a * d) * l), h = A(i * c), g = k(A(k(n + r) * k(o + s)) - f - p), _ = k(h - m), ee = k(h + m), te = k(p - A(u * f)), ne = A(g * _), v = A(ee * te), y = A(g * te), b = A(_ * ee);
 		return new e(ne, v, b, y);
 	}
 	subtract(e) {
-		return this.add(Li(e).negate());
+		return this.add(Gi(e).negate());
 	}
 	multiply(e, t = !0) {
-		if (!t && e === 0n || (ji(e, 1n, gi), !t && this.is0())) return Vi;
+		if (!t && e === 0n || (zi(e, 1n, wi), !t && this.is0())) return Yi;
 		if (e === 1n) return this;
-		if (this.equals(Bi)) return ua(e).p;
-		let n = Vi, r = Bi, i = this;
+		if (this.equals(Ji)) return va(e).p;
+		let n = Yi, r = Ji, i = this;
 		for (let a = 0; t ? a < 256 : e > 0n; a++) e & 1n ? n = n.add(i) : t && (r = r.add(i)), i = i.double(), e >>= 1n;
 		return n;
 	}
@@ -3261,23 +3295,23 @@ var pi = async (e) => ui.getPublicKey(e), mi = Object.freeze, hi = 5789604461865
 	}
 	toAffine() {
 		let { X: e, Y: t, Z: n } = this;
-		if (this.equals(Vi)) return {
+		if (this.equals(Yi)) return {
 			x: 0n,
 			y: 1n
 		};
-		let r = Pi(n, hi);
-		if (j(n * r) !== 1n) throw Error("invalid inverse");
+		let r = Hi(n, Ci);
+		if (A(n * r) !== 1n) throw Error("invalid inverse");
 		return {
-			x: j(e * r),
-			y: j(t * r)
+			x: A(e * r),
+			y: A(t * r)
 		};
 	}
 	toBytes() {
-		let { x: e, y: t } = this.toAffine(), n = Hi(t);
+		let { x: e, y: t } = this.toAffine(), n = Xi(t);
 		return n[31] |= e & 1n ? 128 : 0, n;
 	}
 	toHex() {
-		return Di(this.toBytes());
+		return Fi(this.toBytes());
 	}
 	clearCofactor() {
 		return this.multiply(8n, !1);
@@ -3286,27 +3320,27 @@ var pi = async (e) => ui.getPublicKey(e), mi = Object.freeze, hi = 5789604461865
 		return this.clearCofactor().is0();
 	}
 	isTorsionFree() {
-		return this.multiply(gi / 2n, !1).double().add(this).is0();
+		return this.multiply(wi / 2n, !1).double().add(this).is0();
 	}
-}, Bi = new zi(vi, yi, 1n, A(vi * yi)), Vi = new zi(0n, 1n, 1n, 0n);
-zi.BASE = Bi, zi.ZERO = Vi;
-var Hi = (e) => Oi(Ei(ji(e, 0n, Ri), 64)).reverse(), Ui = (e) => BigInt("0x" + Di(Uint8Array.from(wi(e)).reverse())), Wi = (e, t) => {
+}, Ji = new qi(Ei, Di, 1n, k(Ei * Di)), Yi = new qi(0n, 1n, 1n, 0n);
+qi.BASE = Ji, qi.ZERO = Yi;
+var Xi = (e) => Ii(Pi(zi(e, 0n, Ki), 64)).reverse(), Zi = (e) => BigInt("0x" + Fi(Uint8Array.from(Mi(e)).reverse())), Qi = (e, t) => {
 	let n = e;
-	for (; t-- > 0;) n = j(n * n);
+	for (; t-- > 0;) n = A(n * n);
 	return n;
-}, Gi = (e) => {
-	let t = j(j(e * e) * e), n = j(Wi(j(Wi(t, 2) * t), 1) * e), r = j(Wi(n, 5) * n), i = j(Wi(r, 10) * r), a = j(Wi(i, 20) * i), o = j(Wi(a, 40) * a);
-	return j(Wi(j(Wi(j(Wi(j(Wi(o, 80) * o), 80) * o), 10) * r), 2) * e);
-}, Ki = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, qi = (e, t) => {
-	let n = j(t * j(t * t)), r = j(e * j(n * Gi(j(e * j(j(n * n) * t))))), i = j(t * j(r * r)), a = r, o = j(r * Ki), s = i === e, c = i === A(-e), l = i === A(-e * Ki);
-	return s && (r = a), (c || l) && (r = o), (A(r) & 1n) == 1n && (r = A(-r)), {
+}, $i = (e) => {
+	let t = A(A(e * e) * e), n = A(Qi(A(Qi(t, 2) * t), 1) * e), r = A(Qi(n, 5) * n), i = A(Qi(r, 10) * r), a = A(Qi(i, 20) * i), o = A(Qi(a, 40) * a);
+	return A(Qi(A(Qi(A(Qi(A(Qi(o, 80) * o), 80) * o), 10) * r), 2) * e);
+}, ea = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, ta = (e, t) => {
+	let n = A(t * A(t * t)), r = A(e * A(n * $i(A(e * A(A(n * n) * t))))), i = A(t * A(r * r)), a = r, o = A(r * ea), s = i === e, c = i === k(-e), l = i === k(-e * ea);
+	return s && (r = a), (c || l) && (r = o), (k(r) & 1n) == 1n && (r = k(-r)), {
 		isValid: s || c,
 		value: r
 	};
-}, Ji = (e) => Ni(Ui(e)), Yi = (e) => {
-	let t = Ti(e), n = t.slice(0, 32);
+}, na = (e) => Vi(Zi(e)), ra = (e) => {
+	let t = Ni(e), n = t.slice(0, 32);
 	n[0] &= 248, n[31] &= 127, n[31] |= 64;
-	let r = t.slice(32), i = Ji(n), a = Bi.multiply(i);
+	let r = t.slice(32), i = na(n), a = Ji.multiply(i);
 	return {
 		head: n,
 		prefix: r,
@@ -3314,77 +3348,77 @@ var Hi = (e) => Oi(Ei(ji(e, 0n, Ri), 64)).reverse(), Ui = (e) => BigInt("0x" + D
 		point: a,
 		pointBytes: a.toBytes()
 	};
-}, Xi = (e) => Ii("sha512Async", wi(e, Si, "secretKey")).then(Yi), Zi = (e) => Xi(e).then((e) => e.pointBytes), Qi = async (e) => e[1](await Ii("sha512Async", e[0])), $i = (e, t, n) => {
-	let { pointBytes: r, scalar: i } = e, a = Ji(t), o = Bi.multiply(a).toBytes();
-	return [ki(o, r, n), (e) => {
-		let t = Ni(a + Ji(e) * i);
-		return wi(ki(o, Hi(t)), 64);
+}, ia = (e) => Wi("sha512Async", Mi(e, Ai, "secretKey")).then(ra), aa = (e) => ia(e).then((e) => e.pointBytes), oa = async (e) => e[1](await Wi("sha512Async", e[0])), sa = (e, t, n) => {
+	let { pointBytes: r, scalar: i } = e, a = na(t), o = Ji.multiply(a).toBytes();
+	return [Li(o, r, n), (e) => {
+		let t = Vi(a + na(e) * i);
+		return Mi(Li(o, Xi(t)), 64);
 	}];
-}, ea = async (e, t) => {
-	let n = Ti(e, "message"), r = await Xi(t);
-	return Qi($i(r, await Ii("sha512Async", r.prefix, n), n));
-}, ta = (e) => {
+}, ca = async (e, t) => {
+	let n = Ni(e, "message"), r = await ia(t);
+	return oa(sa(r, await Wi("sha512Async", r.prefix, n), n));
+}, la = (e) => {
 	if (typeof e != "object" || !e) throw TypeError("expected valid options object");
 	return e.zip215 ?? !0;
-}, na = (e, t, n, r) => {
-	e = wi(e, 64, "signature"), t = wi(t, void 0, "message"), n = wi(n, Si, "publicKey");
-	let i = ta(r), a = e.subarray(0, Si), o = Ui(e.subarray(Si, 64)), s, c, l, u = Uint8Array.of(), d = !1;
+}, ua = (e, t, n, r) => {
+	e = Mi(e, 64, "signature"), t = Mi(t, void 0, "message"), n = Mi(n, Ai, "publicKey");
+	let i = la(r), a = e.subarray(0, Ai), o = Zi(e.subarray(Ai, 64)), s, c, l, u = Uint8Array.of(), d = !1;
 	try {
-		s = zi.fromBytes(n, i), c = zi.fromBytes(a, i), l = Bi.multiply(o, !1), u = ki(a, n, t), d = !0;
+		s = qi.fromBytes(n, i), c = qi.fromBytes(a, i), l = Ji.multiply(o, !1), u = Li(a, n, t), d = !0;
 	} catch {}
 	return [u, (e) => {
 		if (!d || !i && s.isSmallOrder()) return !1;
-		let t = Ji(e);
+		let t = na(e);
 		return c.add(s.multiply(t, !1)).subtract(l).clearCofactor().is0();
 	}];
-}, ra = async (e, t, n, r = {}) => Qi(na(e, t, n, r)), ia = {
+}, da = async (e, t, n, r = {}) => oa(ua(e, t, n, r)), fa = {
 	sha512Async: async (e) => {
 		let t = globalThis?.crypto?.subtle;
 		if (!t) throw Error("crypto.subtle must be defined, consider polyfill");
-		return new Uint8Array(await t.digest("SHA-512", ki(e)));
+		return new Uint8Array(await t.digest("SHA-512", Li(e)));
 	},
 	sha512: void 0
-}, aa = (e) => wi(e === void 0 ? Ai() : e, Si, "seed"), oa = async (e) => {
-	let t = aa(e);
+}, pa = (e) => Mi(e === void 0 ? Ri() : e, Ai, "seed"), ma = async (e) => {
+	let t = pa(e);
 	return {
 		secretKey: t,
-		publicKey: await Zi(t)
+		publicKey: await aa(t)
 	};
-}, sa = () => {
-	let e = [], t = Bi, n;
+}, ha = () => {
+	let e = [], t = Ji, n;
 	for (let r = 0; r < 33; r++) {
 		n = t, e.push(n);
 		for (let r = 1; r < 128; r++) n = n.add(t), e.push(n);
 		t = n.double();
 	}
 	return e;
-}, ca = void 0, la = (e, t) => {
+}, ga = void 0, _a = (e, t) => {
 	let n = t.negate();
 	return e ? n : t;
-}, ua = (e) => {
-	let t = ca ||= sa(), n = Vi, r = Bi;
+}, va = (e) => {
+	let t = ga ||= ha(), n = Yi, r = Ji;
 	for (let i = 0; i < 33; i++) {
 		let a = Number(e & 255n);
 		e >>= 8n, a > 128 && (a -= 256, e += 1n);
 		let o = i * 128, s = o + Math.abs(a) - 1, c = i % 2 != 0, l = a < 0;
-		a === 0 ? r = r.add(la(c, t[o])) : n = n.add(la(l, t[s]));
+		a === 0 ? r = r.add(_a(c, t[o])) : n = n.add(_a(l, t[s]));
 	}
 	if (e !== 0n) throw Error("invalid wnaf");
 	return {
 		p: n,
 		f: r
 	};
-}, da = /* @__PURE__ */ n({ ed25519: () => fa }), fa = {
+}, ya = /* @__PURE__ */ n({ ed25519: () => ba }), ba = {
 	async keygen() {
-		let { publicKey: e, secretKey: t } = await oa();
+		let { publicKey: e, secretKey: t } = await ma();
 		return {
 			publicKey: e,
 			signKey: t
 		};
 	},
-	sign: (e, t) => ea(t, e),
-	verify: (e, t, n) => ra(n, t, e, { zip215: !1 })
-}, pa = (e) => e, ma = {
+	sign: (e, t) => ca(t, e),
+	verify: (e, t, n) => da(n, t, e, { zip215: !1 })
+}, xa = (e) => e, Sa = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -3393,22 +3427,22 @@ var Hi = (e) => Oi(Ei(ji(e, 0n, Ri), 64)).reverse(), Ui = (e) => BigInt("0x" + D
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", pa(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, pa(t)));
+		let n = await crypto.subtle.importKey("pkcs8", xa(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, xa(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", pa(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, pa(n), pa(t));
+		let r = await crypto.subtle.importKey("raw", xa(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, xa(n), xa(t));
 	}
-}, ha;
-async function ga() {
-	let { publicKey: e, signKey: t } = await ma.keygen();
-	return ma.verify(e, e, await ma.sign(t, e));
+}, Ca;
+async function wa() {
+	let { publicKey: e, signKey: t } = await Sa.keygen();
+	return Sa.verify(e, e, await Sa.sign(t, e));
 }
-async function _a() {
-	return ha ??= ga().catch(() => !1), await ha ? ma : (await da).ed25519;
+async function Ta() {
+	return Ca ??= wa().catch(() => !1), await Ca ? Sa : (await ya).ed25519;
 }
-var va = async (...e) => (await _a()).verify(...e), ya = class extends $n {
+var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -3420,25 +3454,25 @@ var va = async (...e) => (await _a()).verify(...e), ya = class extends $n {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = k(e);
+		}), this._rawKey = O(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: k(e),
-			additionalData: k(n)
+			iv: O(e),
+			additionalData: O(n)
 		};
-		return await this._api.encrypt(r, this._key, k(t));
+		return await this._api.encrypt(r, this._key, O(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: k(e),
-			additionalData: k(n)
+			iv: O(e),
+			additionalData: O(n)
 		};
-		return await this._api.decrypt(r, this._key, k(t));
+		return await this._api.decrypt(r, this._key, O(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -3447,15 +3481,15 @@ var va = async (...e) => (await _a()).verify(...e), ya = class extends $n {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Rr);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Kr);
 	}
-}, ba = class {
+}, Oa = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: nr.Aes128Gcm
+			value: ur.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3474,15 +3508,15 @@ var va = async (...e) => (await _a()).verify(...e), ya = class extends $n {
 		});
 	}
 	createEncryptionContext(e) {
-		return new ya(e);
+		return new Da(e);
 	}
-}, xa = class extends ba {
+}, ka = class extends Oa {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: nr.Aes256Gcm
+			value: ur.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3500,13 +3534,13 @@ var va = async (...e) => (await _a()).verify(...e), ya = class extends $n {
 			value: 16
 		});
 	}
-}, Sa = class {
+}, Aa = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: nr.ExportOnly
+			value: ur.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3525,21 +3559,21 @@ var va = async (...e) => (await _a()).verify(...e), ya = class extends $n {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new Yn("Export only");
+		throw new rr("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Ca() {
+function ja() {
 	return new Promise((e, t) => {
-		t(new Yn("Not supported"));
+		t(new rr("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var wa = new Uint8Array([
+var Ma = new Uint8Array([
 	115,
 	101,
 	99
-]), Ta = class {
+]), Na = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -3559,21 +3593,21 @@ var wa = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await Ca();
+		return await ja();
 	}
 	async open(e, t) {
-		return await Ca();
+		return await ja();
 	}
 	async export(e, t) {
-		let n = k(e);
-		if (n.byteLength > 8192) throw new zn("Too long exporter context");
+		let n = O(e);
+		if (n.byteLength > 8192) throw new qn("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, wa, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, Ma, new Uint8Array(n), t);
 		} catch (e) {
-			throw new Wn(e);
+			throw new Qn(e);
 		}
 	}
-}, Ea = class extends Ta {}, Da = class extends Ta {
+}, Pa = class extends Na {}, Fa = class extends Na {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -3582,7 +3616,7 @@ var wa = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, Oa = class extends Ta {
+}, Ia = class extends Na {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -3619,64 +3653,14 @@ var wa = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = lr(e.seq, e.baseNonce.byteLength);
-		return hr(e.baseNonce, t).buffer;
+		let t = _r(e.seq, e.baseNonce.byteLength);
+		return Cr(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new qn("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new tr("Message limit reached");
 		e.seq += 1;
 	}
-}, ka = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Aa = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, ja, Ma = class {
-	constructor() {
-		ja.set(this, Promise.resolve());
-	}
-	async lock() {
-		let e, t = new Promise((t) => {
-			e = t;
-		}), n = ka(this, ja, "f");
-		return Aa(this, ja, t, "f"), await n, e;
-	}
-};
-ja = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/recipientContext.js
-var Na = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Pa = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Fa, Ia = class extends Oa {
-	constructor() {
-		super(...arguments), Fa.set(this, void 0);
-	}
-	async open(e, t = O.buffer) {
-		Pa(this, Fa, Na(this, Fa, "f") ?? new Ma(), "f");
-		let n = await Na(this, Fa, "f").lock(), r;
-		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), k(e), k(t));
-		} catch (e) {
-			throw new Kn(e);
-		} finally {
-			n();
-		}
-		return this.incrementSeq(this._ctx), r;
-	}
-};
-Fa = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/senderContext.js
-var La = function(e, t, n, r) {
+}, La = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
@@ -3685,31 +3669,81 @@ var La = function(e, t, n, r) {
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, za, Ba = class extends Oa {
-	constructor(e, t, n, r) {
-		super(e, t, n), Object.defineProperty(this, "enc", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), za.set(this, void 0), this.enc = r;
+}, za, Ba = class {
+	constructor() {
+		za.set(this, Promise.resolve());
 	}
-	async seal(e, t = O.buffer) {
-		Ra(this, za, La(this, za, "f") ?? new Ma(), "f");
-		let n = await La(this, za, "f").lock(), r;
+	async lock() {
+		let e, t = new Promise((t) => {
+			e = t;
+		}), n = La(this, za, "f");
+		return Ra(this, za, t, "f"), await n, e;
+	}
+};
+za = /* @__PURE__ */ new WeakMap();
+// node_modules/@hpke/core/esm/src/recipientContext.js
+var Va = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, Ha = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, Ua, Wa = class extends Ia {
+	constructor() {
+		super(...arguments), Ua.set(this, void 0);
+	}
+	async open(e, t = D.buffer) {
+		Ha(this, Ua, Va(this, Ua, "f") ?? new Ba(), "f");
+		let n = await Va(this, Ua, "f").lock(), r;
 		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), k(e), k(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), O(e), O(t));
 		} catch (e) {
-			throw new Gn(e);
+			throw new er(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-za = /* @__PURE__ */ new WeakMap();
+Ua = /* @__PURE__ */ new WeakMap();
+// node_modules/@hpke/core/esm/src/senderContext.js
+var Ga = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, Ka = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, qa, Ja = class extends Ia {
+	constructor(e, t, n, r) {
+		super(e, t, n), Object.defineProperty(this, "enc", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), qa.set(this, void 0), this.enc = r;
+	}
+	async seal(e, t = D.buffer) {
+		Ka(this, qa, Ga(this, qa, "f") ?? new Ba(), "f");
+		let n = await Ga(this, qa, "f").lock(), r;
+		try {
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), O(e), O(t));
+		} catch (e) {
+			throw new $n(e);
+		} finally {
+			n();
+		}
+		return this.incrementSeq(this._ctx), r;
+	}
+};
+qa = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var Va = new Uint8Array([
+var Ya = new Uint8Array([
 	98,
 	97,
 	115,
@@ -3720,11 +3754,11 @@ var Va = new Uint8Array([
 	110,
 	99,
 	101
-]), Ha = new Uint8Array([
+]), Xa = new Uint8Array([
 	101,
 	120,
 	112
-]), Ua = new Uint8Array([
+]), Za = new Uint8Array([
 	105,
 	110,
 	102,
@@ -3734,11 +3768,11 @@ var Va = new Uint8Array([
 	97,
 	115,
 	104
-]), Wa = new Uint8Array([
+]), Qa = new Uint8Array([
 	107,
 	101,
 	121
-]), Ga = new Uint8Array([
+]), $a = new Uint8Array([
 	112,
 	115,
 	107,
@@ -3750,14 +3784,14 @@ var Va = new Uint8Array([
 	97,
 	115,
 	104
-]), Ka = new Uint8Array([
+]), eo = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), qa = new Uint8Array([
+]), to = new Uint8Array([
 	72,
 	80,
 	75,
@@ -3768,7 +3802,7 @@ var Va = new Uint8Array([
 	0,
 	0,
 	0
-]), Ja = class extends $n {
+]), no = class extends sr {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -3790,10 +3824,10 @@ var Va = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new zn("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new zn("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new zn("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(qa), this._suiteId.set(lr(this._kem.id, 2), 4), this._suiteId.set(lr(this._kdf.id, 2), 6), this._suiteId.set(lr(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new qn("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new qn("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new qn("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(to), this._suiteId.set(_r(this._kem.id, 2), 4), this._suiteId.set(_r(this._kdf.id, 2), 6), this._suiteId.set(_r(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -3807,32 +3841,32 @@ var Va = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? er.Base : er.Auth : e.senderKey === void 0 ? er.Psk : er.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? cr.Base : cr.Auth : e.senderKey === void 0 ? cr.Psk : cr.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? er.Base : er.Auth : e.senderPublicKey === void 0 ? er.Psk : er.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? cr.Base : cr.Auth : e.senderPublicKey === void 0 ? cr.Psk : cr.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = O.buffer) {
+	async seal(e, t, n = D.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = O.buffer) {
+	async open(e, t, n = D.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? O : _r(n.psk.id), i = await this._kdf.labeledExtract(O, Ga, r), a = n.info === void 0 ? O : _r(n.info), o = await this._kdf.labeledExtract(O, Ua, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? D : Tr(n.psk.id), i = await this._kdf.labeledExtract(D, $a, r), a = n.info === void 0 ? D : Tr(n.info), o = await this._kdf.labeledExtract(D, Za, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? O : _r(n.psk.key), l = this._kdf.buildLabeledIkm(Ka, c), u = this._kdf.buildLabeledInfo(Ha, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === nr.ExportOnly) return {
+		let c = n.psk === void 0 ? D : Tr(n.psk.key), l = this._kdf.buildLabeledIkm(eo, c), u = this._kdf.buildLabeledInfo(Xa, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === ur.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(Wa, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Va, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(Qa, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Ya, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -3843,28 +3877,28 @@ var Va = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new Da(this._api, this._kdf, i.exporterSecret, n) : new Ba(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new Fa(this._api, this._kdf, i.exporterSecret, n) : new Ja(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new Ea(this._api, this._kdf, r.exporterSecret) : new Ia(this._api, this._kdf, r);
+		return r.key === void 0 ? new Pa(this._api, this._kdf, r.exporterSecret) : new Wa(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new zn("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new qn("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new zn("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new zn("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new zn("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new qn("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new qn("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new qn("Too long psk.id");
 		}
 	}
-}, Ya = class extends Sr {
+}, ro = class extends Ar {
 	constructor() {
-		let e = new yr(), t = new Fr(tr.DhkemP256HkdfSha256, e);
-		super(tr.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new Dr(), t = new Ur(lr.DhkemP256HkdfSha256, e);
+		super(lr.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: tr.DhkemP256HkdfSha256
+			value: lr.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3887,7 +3921,7 @@ var Va = new Uint8Array([
 			value: 32
 		});
 	}
-}, Xa = class extends Ja {}, Za = class extends Ya {}, Qa = class extends yr {}, $a = "X25519", eo = new Uint8Array([
+}, io = class extends no {}, ao = class extends ro {}, oo = class extends Dr {}, so = "X25519", co = new Uint8Array([
 	48,
 	46,
 	2,
@@ -3904,10 +3938,10 @@ var Va = new Uint8Array([
 	34,
 	4,
 	32
-]), to = /* @__PURE__ */ (() => {
+]), lo = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), no = class extends $n {
+})(), uo = class extends sr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -3939,22 +3973,22 @@ var Va = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: $a }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = eo;
+		}), this._alg = { name: so }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = co;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new Bn(e);
+			throw new Jn(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(k(e), !0);
+			return await this._importRawKey(O(e), !0);
 		} catch (e) {
-			throw new Vn(e);
+			throw new Yn(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -3962,17 +3996,17 @@ var Va = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return dr(t.d).buffer;
+			return yr(t.d).buffer;
 		} catch (e) {
-			throw new Bn(e);
+			throw new Jn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(k(e), !1);
+			return await this._importRawKey(O(e), !1);
 		} catch (e) {
-			throw new Vn(e);
+			throw new Yn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -3982,27 +4016,27 @@ var Va = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Vn(e);
+			throw new Yn(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey($a, !0, Cr);
+			return await this._api.generateKey(so, !0, jr);
 		} catch (e) {
-			throw new Yn(e);
+			throw new rr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = k(e), n = await this._hkdf.labeledExtract(O, wr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Tr, O, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = O(e), n = await this._hkdf.labeledExtract(D, Mr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Nr, D, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new Jn(e);
+			throw new nr(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -4012,13 +4046,13 @@ var Va = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", to.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: $a,
+				let t = await this._api.importKey("raw", lo.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: so,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new Vn(e);
+				throw new Yn(e);
 			}
 		}
 	}
@@ -4026,11 +4060,11 @@ var Va = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: $a,
+				name: so,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new Bn(e);
+			throw new Jn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -4040,26 +4074,26 @@ var Va = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== $a) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== so) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Cr);
+		return await this._api.importKey("jwk", e, this._alg, !0, jr);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Cr);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, jr);
 	}
-}, ro = class extends Sr {
+}, fo = class extends Ar {
 	constructor() {
-		let e = new yr();
-		super(tr.DhkemX25519HkdfSha256, new no(e), e), Object.defineProperty(this, "id", {
+		let e = new Dr();
+		super(lr.DhkemX25519HkdfSha256, new uo(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: tr.DhkemX25519HkdfSha256
+			value: lr.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -4084,26 +4118,26 @@ var Va = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function M(e) {
+function j(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function io(e) {
+function po(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function ao(e) {
+function mo(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function oo(e) {
+function ho(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -4111,102 +4145,102 @@ function oo(e) {
 		return n;
 	}
 }
-function so(e, t) {
+function go(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function co(e) {
+function _o(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function lo(e, t) {
+function vo(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, io(n));
+			let r = await e.digest(t, po(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await uo(n, t), io(r));
+			let i = await e.sign("HMAC", await yo(n, t), po(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await uo(n, t), io(r), io(i));
+			return e.verify("HMAC", await yo(n, t), po(r), po(i));
 		}
 	};
 }
-function uo(e, t) {
-	return crypto.subtle.importKey("raw", io(e), {
+function yo(e, t) {
+	return crypto.subtle.importKey("raw", po(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function fo(e) {
+function bo(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(M(t), M(n));
+			let r = await e.extract(j(t), j(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(M(t), M(n), r);
+			let i = await e.expand(j(t), j(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var po = { randomBytes(e) {
+var xo = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, mo = class extends Error {
+} }, So = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, N = class extends mo {
+}, M = class extends So {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, ho = class extends mo {
+}, Co = class extends So {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, go = class extends mo {
+}, wo = class extends So {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, _o = class extends mo {
+}, To = class extends So {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, vo = class extends mo {
+}, Eo = class extends So {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, P = class extends mo {
+}, N = class extends So {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function yo(e, t, n) {
+async function Do(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: M(t),
-					info: M(i)
-				}, M(r), a ? M(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: j(t),
+					info: j(i)
+				}, j(r), a ? j(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new vo(`${e}`);
+				throw new Eo(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: M(r)
-			}, M(t), i ? M(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: j(r)
+			}, j(t), i ? j(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -4215,38 +4249,38 @@ async function yo(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: M(i)
+				info: j(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(M(t), r))
+				secret: new Uint8Array(await a.export(j(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: M(a),
-					enc: M(r)
+					info: j(a),
+					enc: j(r)
 				});
-				return new Uint8Array(await o.export(M(t), i));
+				return new Uint8Array(await o.export(j(t), i));
 			} catch (e) {
-				throw new vo(`${e}`);
+				throw new Eo(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? bo(t) : t;
-				return await n.kem.deserializePrivateKey(M(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Oo(t) : t;
+				return await n.kem.deserializePrivateKey(j(r));
 			} catch (e) {
-				throw new vo(`${e}`);
+				throw new Eo(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(M(e));
+				return await n.kem.deserializePublicKey(j(e));
 			} catch (e) {
-				throw new vo(`${e}`);
+				throw new Eo(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -4262,11 +4296,11 @@ async function yo(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new vo(`${e}`);
+				throw new Eo(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(M(e));
+			let t = await n.kem.deriveKeyPair(j(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -4283,34 +4317,34 @@ async function yo(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function bo(e) {
+function Oo(e) {
 	let t = 66 - e.byteLength;
-	return so(new Uint8Array(t), e);
+	return go(new Uint8Array(t), e);
 }
 // src/lib/e2ee/suite.ts
-var xo = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", So = (e) => e, Co = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", So(t), "AES-GCM", !1, [e]), o = {
+var ko = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Ao = (e) => e, jo = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", Ao(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: So(n),
-		additionalData: So(r)
+		iv: Ao(n),
+		additionalData: Ao(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, So(i)));
-}, wo = {
-	encrypt: Co("encrypt"),
-	decrypt: Co("decrypt")
-}, To = y(v("HPKE-v1KEM"), b(32, 2));
-function Eo(e) {
+	return new Uint8Array(await crypto.subtle[e](o, a, Ao(i)));
+}, Mo = {
+	encrypt: jo("encrypt"),
+	decrypt: jo("decrypt")
+}, No = y(v("HPKE-v1KEM"), b(32, 2));
+function Po(e) {
 	let t = /* @__PURE__ */ new WeakMap();
 	return {
 		...e,
 		async deriveKeyPair(n) {
-			let r = await e.deriveKeyPair(n), i = y(To, v("dkp_prk"), n);
+			let r = await e.deriveKeyPair(n), i = y(No, v("dkp_prk"), n);
 			return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
 		},
 		async exportPrivateKey(n) {
 			let r = t.get(n);
 			if (!r) return e.exportPrivateKey(n);
-			let i = y(b(32, 2), To, v("sk"));
+			let i = y(b(32, 2), No, v("sk"));
 			return new Uint8Array(await crypto.subtle.deriveBits({
 				name: "HKDF",
 				hash: "SHA-256",
@@ -4320,66 +4354,66 @@ function Eo(e) {
 		}
 	};
 }
-var Do = {
-	createKem: () => new ro(),
+var Fo = {
+	createKem: () => new fo(),
 	async derivePublicKey(e) {
-		let t = new ro(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
+		let t = new fo(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
 		return new Uint8Array(await crypto.subtle.deriveBits({
 			name: "X25519",
 			public: n
 		}, await t.deserializePrivateKey(e), 256));
 	}
-}, Oo;
-async function ko() {
-	let e = Do.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await Do.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
+}, Io;
+async function Lo() {
+	let e = Fo.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await Fo.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
 	return await e.deriveKeyPair(r), r.join() === new Uint8Array(await e.serializePublicKey(n)).join();
 }
-async function Ao() {
-	return Oo ??= ko().catch(() => !1), await Oo ? Do : di;
+async function Ro() {
+	return Io ??= Lo().catch(() => !1), await Io ? Fo : yi;
 }
-async function jo() {
-	let [e, t] = await Promise.all([Ao(), _a()]), n = new Xa({
+async function zo() {
+	let [e, t] = await Promise.all([Ro(), Ta()]), n = new io({
 		kem: e.createKem(),
-		kdf: new Qa(),
-		aead: new ba()
+		kdf: new oo(),
+		aead: new Oa()
 	});
 	return {
-		name: xo,
-		kdf: fo(new Qa()),
-		hash: lo(crypto.subtle, "SHA-256"),
-		hpke: Eo(await yo({
+		name: ko,
+		kdf: bo(new oo()),
+		hash: vo(crypto.subtle, "SHA-256"),
+		hpke: Po(await Do({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, wo, n)),
+		}, Mo, n)),
 		signature: t,
-		rng: po
+		rng: xo
 	};
 }
-async function Mo(e) {
-	return (await Ao()).derivePublicKey(e);
+async function Bo(e) {
+	return (await Ro()).derivePublicKey(e);
 }
 // src/lib/e2ee/chatkeys.ts
-var No = 16, Po = 12, Fo = 1024, Io = /* @__PURE__ */ new Uint8Array();
-async function Lo(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Po));
-	return y(r, await wo.encrypt(e, r, t, n));
+var Vo = 16, Ho = 12, Uo = 1024, Wo = /* @__PURE__ */ new Uint8Array();
+async function Go(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ho));
+	return y(r, await Mo.encrypt(e, r, t, n));
 }
-var Ro = class {
+var Ko = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Fo) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Uo) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await Lo(e, Io, t);
-		return t.fill(0), C(n);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await Go(e, Wo, t);
+		return t.fill(0), S(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new E(w(t)), i = await wo.decrypt(e, r.take(Po), Io, r.take(r.left));
-		for (let e = new E(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(No)];
+		let r = new T(C(t)), i = await Mo.decrypt(e, r.take(Ho), Wo, r.take(r.left));
+		for (let e = new T(i); e.left > 0;) {
+			let [t, r] = [e.integer(4), e.take(Vo)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -4388,20 +4422,20 @@ var Ro = class {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return C(y(i, await Lo(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return S(y(i, await Go(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new E(w(t)), r = n.integer(4), i = n.take(Po), a = this.keys.get(r);
+		let n = new T(C(t)), r = n.integer(4), i = n.take(Ho), a = this.keys.get(r);
 		return a ? {
-			fields: wt(await wo.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
-			nonce: re(i)
+			fields: Mt(await Mo.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			nonce: ie(i)
 		} : null;
 	}
 	erase() {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, F = {
+}, P = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -4419,16 +4453,16 @@ var Ro = class {
 	permitted: 160,
 	excluded: 161
 };
-function zo(e) {
+function qo(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw T();
+			if (t < 1 || t > 3) throw w();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw T();
+		if (n + a > e.length) throw w();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -4437,68 +4471,68 @@ function zo(e) {
 	}
 	return t;
 }
-function I(e, t) {
-	return zo(Bo(e, t));
+function F(e, t) {
+	return qo(I(e, t));
 }
-function Bo(e, t) {
-	if (e?.tag !== t) throw T();
+function I(e, t) {
+	if (e?.tag !== t) throw w();
 	return e.content;
 }
-function Vo(e) {
+function Jo(e) {
 	let t = [], n = 0;
-	for (let r of Bo(e, F.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of I(e, P.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var Ho = (e) => String.fromCharCode(...e);
-function Uo(e) {
-	let t = Ho(Bo(e, e?.tag === F.time ? F.time : F.utcTime)), n = e?.tag === F.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw T();
+var Yo = (e) => String.fromCharCode(...e);
+function Xo(e) {
+	let t = Yo(I(e, e?.tag === P.time ? P.time : P.utcTime)), n = e?.tag === P.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw w();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function Wo(e) {
-	if (e.length === 0 || e[0] >= 128) throw T();
+function Zo(e) {
+	if (e.length === 0 || e[0] >= 128) throw w();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
-var Go = [
-	F.email,
-	F.dns,
-	F.uri,
-	F.address
+var Qo = [
+	P.email,
+	P.dns,
+	P.uri,
+	P.address
 ];
-function Ko(e, t) {
+function $o(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== F.address && !qo(t) ? !1 : (r.length === 0 || r.some((e) => Jo(t, e))) && !n.some((e) => !e.permitted && Jo(t, e));
+	return t.tag !== P.address && !es(t) ? !1 : (r.length === 0 || r.some((e) => ts(t, e))) && !n.some((e) => !e.permitted && ts(t, e));
 }
-function qo(e) {
-	let t = Ho(e.content).toLowerCase(), n = e.tag === F.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === F.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === F.uri && /^[\d.]+$/.test(n ?? "");
+function es(e) {
+	let t = Yo(e.content).toLowerCase(), n = e.tag === P.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === P.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === P.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function Jo(e, { permitted: t, base: n }) {
-	if (e.tag === F.address) {
+function ts(e, { permitted: t, base: n }) {
+	if (e.tag === P.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = qo(e), i = Ho(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === F.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === F.email && a >= 0) return r === o && Ho(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = es(e), i = Yo(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === P.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === P.email && a >= 0) return r === o && Yo(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var Yo = "2.5.29.32.0";
-function Xo(e) {
+var ns = "2.5.29.32.0";
+function rs(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [Yo];
+	], i = [ns];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== Yo && (i.includes(e) || i.includes(Yo)));
-		if (o.asserted.includes(Yo) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === Yo || e.subject === Yo)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(Yo)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== ns && (i.includes(e) || i.includes(ns)));
+		if (o.asserted.includes(ns) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === ns || e.subject === ns)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(ns)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -4506,23 +4540,23 @@ function Xo(e) {
 	return !0;
 }
 // src/lib/account/signature.ts
-var { subtle: Zo } = crypto, Qo = 1024, $o = {
+var { subtle: is } = crypto, as = 1024, os = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, es = {
+}, ss = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, ts = {
+}, cs = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, ns = {
+}, ls = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, rs = {
+}, us = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -4549,19 +4583,19 @@ var { subtle: Zo } = crypto, Qo = 1024, $o = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function is(e) {
-	if (!e) throw T();
-	let [t, n] = I(e, F.sequence), [r, i] = I(t, F.sequence), a;
-	switch (Vo(r)) {
+function ds(e) {
+	if (!e) throw w();
+	let [t, n] = F(e, P.sequence), [r, i] = F(t, P.sequence), a;
+	switch (Jo(r)) {
 		case "1.2.840.10045.2.1":
-			a = $o[Vo(i)];
+			a = os[Jo(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = I(zo(Bo(n, F.bits).slice(1))[0], F.sequence);
-			as(Bo(e, F.integer)) >= Qo && (a = "RSA");
+			let [e] = F(qo(I(n, P.bits).slice(1))[0], P.sequence);
+			fs(I(e, P.integer)) >= as && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -4569,94 +4603,94 @@ function is(e) {
 		kind: a
 	} : null;
 }
-function as(e) {
+function fs(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function os(e) {
-	let [t, n] = I(e, F.sequence);
-	return Vo(t) === "1.2.840.113549.1.1.10" ? ss(n) : rs[Vo(t)] ?? null;
+function ps(e) {
+	let [t, n] = F(e, P.sequence);
+	return Jo(t) === "1.2.840.113549.1.1.10" ? ms(n) : us[Jo(t)] ?? null;
 }
-function ss(e) {
+function ms(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
 		162,
 		163
 	].map((t) => {
-		let n = I(e, F.sequence).find((e) => e.tag === t);
-		return n && zo(n.content)[0];
+		let n = F(e, P.sequence).find((e) => e.tag === t);
+		return n && qo(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => ts[Vo(I(e, F.sequence)[0])], [o, s] = I(n, F.sequence), c = a(t);
-	return !c || Vo(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Wo(Bo(r, F.integer)) === ns[c] ? {
+	let a = (e) => cs[Jo(F(e, P.sequence)[0])], [o, s] = F(n, P.sequence), c = a(t);
+	return !c || Jo(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Zo(I(r, P.integer)) === ls[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function cs(e, t) {
+function hs(e, t) {
 	let n = new Uint8Array(2 * t);
-	return I(zo(e)[0], F.sequence).forEach((e, r) => {
-		let i = Bo(e, F.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw T();
+	return F(qo(e)[0], P.sequence).forEach((e, r) => {
+		let i = I(e, P.integer), a = i.slice(+(i[0] === 0));
+		if (r > 1 || a.length > t) throw w();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function ls({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => Zo.importKey("spki", e, t, !1, ["verify"]);
+async function gs({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => is.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && e.length === 44 && va(e.slice(12), r, i);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && Zo.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && e.length === 44 && Ea(e.slice(12), r, i);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && is.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), cs(i, es[t]), r);
-		default: return t === "RSA" && Zo.verify({
+		}), hs(i, ss[t]), r);
+		default: return t === "RSA" && is.verify({
 			name: n.name,
-			saltLength: ns[n.hash]
+			saltLength: ls[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/lib/account/certificate.ts
-var us = 100;
-function ds(e, t, n) {
+var _s = 100;
+function vs(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
-			let e = Bo(t, F.bits).slice(1);
+			let e = I(t, P.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = I(t, F.sequence).filter((e) => Go.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = F(t, P.sequence).filter((e) => Qo.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of I(t, F.sequence)) e.tag === F.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Wo(Bo(e, F.integer));
+			for (let e of F(t, P.sequence)) e.tag === P.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Zo(I(e, P.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = I(t, F.sequence).flatMap((e) => zo(e.content).map((t) => {
-				let [n] = I(t, F.sequence);
-				if (!n || e.tag !== F.permitted && e.tag !== F.excluded) throw T();
+			let e = F(t, P.sequence).flatMap((e) => qo(e.content).map((t) => {
+				let [n] = F(t, P.sequence);
+				if (!n || e.tag !== P.permitted && e.tag !== P.excluded) throw w();
 				return {
-					permitted: e.tag === F.permitted,
+					permitted: e.tag === P.permitted,
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => Go.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => Qo.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = I(t, F.sequence).map((e) => Vo(I(e, F.sequence)[0])), !0;
-		case "2.5.29.33": return n.policies.mappings = I(t, F.sequence).map((e) => {
-			let [t, n] = I(e, F.sequence);
+		case "2.5.29.32": return n.policies.asserted = F(t, P.sequence).map((e) => Jo(F(e, P.sequence)[0])), !0;
+		case "2.5.29.33": return n.policies.mappings = F(t, P.sequence).map((e) => {
+			let [t, n] = F(e, P.sequence);
 			return {
-				issuer: Vo(t),
-				subject: Vo(n)
+				issuer: Jo(t),
+				subject: Jo(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of I(t, F.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Wo(e.content);
+			for (let e of F(t, P.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Zo(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = I(t, F.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Vo(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = Wo(Bo(t, F.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = F(t, P.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Jo(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = Zo(I(t, P.integer)), !0;
 		default: return !1;
 	}
 }
-function fs(e) {
+function ys(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -4673,37 +4707,37 @@ function fs(e) {
 			inhibitAny: Infinity
 		}
 	}, n = /* @__PURE__ */ new Set();
-	for (let r of e ? I(I(e, F.extensions)[0], F.sequence) : []) {
-		let [e, ...i] = I(r, F.sequence), a = Vo(e);
-		if (n.has(a)) throw T();
+	for (let r of e ? F(F(e, P.extensions)[0], P.sequence) : []) {
+		let [e, ...i] = F(r, P.sequence), a = Jo(e);
+		if (n.has(a)) throw w();
 		n.add(a);
-		let o = i[0]?.tag === F.boolean && i[0].content[0] !== 0, s = Bo(i.at(-1), F.octets), c = a.startsWith("2.5.29.") && ds(a, zo(s)[0], t);
+		let o = i[0]?.tag === P.boolean && i[0].content[0] !== 0, s = I(i.at(-1), P.octets), c = a.startsWith("2.5.29.") && vs(a, qo(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function ps(e) {
-	let t = zo(e), [n, r, i] = I(t[0], F.sequence), a = I(n, F.sequence), o = a[0]?.tag === F.version ? Wo(Bo(I(a.shift(), F.version)[0], F.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !S(Bo(r, F.sequence), Bo(c, F.sequence))) throw T();
-	Wo(Bo(s, F.integer));
-	let [m, h] = I(u, F.sequence), g = fs(o === 3 ? p.find((e) => e.tag === F.extensions) : void 0);
+function bs(e) {
+	let t = qo(e), [n, r, i] = F(t[0], P.sequence), a = F(n, P.sequence), o = a[0]?.tag === P.version ? Zo(I(F(a.shift(), P.version)[0], P.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(I(r, P.sequence), I(c, P.sequence))) throw w();
+	Zo(I(s, P.integer));
+	let [m, h] = F(u, P.sequence), g = ys(o === 3 ? p.find((e) => e.tag === P.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === F.dns).map((e) => Ho(e.content)),
-		from: Uo(m),
-		until: Uo(h),
-		publicKey: is(f),
+		names: g.altNames.filter((e) => e.tag === P.dns).map((e) => Yo(e.content)),
+		from: Xo(m),
+		until: Xo(h),
+		publicKey: ds(f),
 		issuer: l.whole,
 		subject: d.whole,
-		selfIssued: S(l.whole, d.whole),
+		selfIssued: x(l.whole, d.whole),
 		signed: n.whole,
-		scheme: os(r),
-		signature: Bo(i, F.bits).slice(1)
+		scheme: ps(r),
+		signature: I(i, P.bits).slice(1)
 	};
 }
-var ms = {
+var xs = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -4718,59 +4752,59 @@ var ms = {
 		hash: "SHA-256"
 	}
 };
-async function hs({ publicKey: e }, t, n) {
-	let r = e && ms[e.kind];
-	return e && r ? ls(e, r, t, n) : !1;
+async function Ss({ publicKey: e }, t, n) {
+	let r = e && xs[e.kind];
+	return e && r ? gs(e, r, t, n) : !1;
 }
-function gs(e, t) {
+function Cs(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function _s(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => Ko(t.subtrees, e))) && (!n || Xo(e));
+function ws(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => $o(t.subtrees, e))) && (!n || rs(e));
 }
-async function vs(e, t, n) {
-	let [r, ...i] = e.map(ps);
-	if (!r || !gs(r, n)) return null;
-	if (t.some((e) => S(e, r.der))) return r;
+async function Ts(e, t, n) {
+	let [r, ...i] = e.map(bs);
+	if (!r || !Cs(r, n)) return null;
+	if (t.some((e) => x(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [ps(e)];
+			return [bs(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => gs(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => Cs(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > us || !_s(e, l, o)) && await ls(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > _s || !ws(e, l, o)) && await gs(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var ys = new xa(), bs = new Sa();
-async function xs(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await ws(e, t, a, i).createSenderContext({
-		recipientPublicKey: Cs,
+var Es = new ka(), Ds = new Aa();
+async function Os(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await js(e, t, a, i).createSenderContext({
+		recipientPublicKey: As,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: Ts(o)
+		context: Ms(o)
 	};
 }
-async function Ss(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await ws(e, t, a, r).createRecipientContext({
-		recipientKey: Cs,
+async function ks(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await js(e, t, a, r).createRecipientContext({
+		recipientKey: As,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), Ts(o);
+	return a.fill(0), Ms(o);
 }
-var Cs = {};
-function ws({ id: e }, t, n, r) {
-	return new Xa({
+var As = {};
+function js({ id: e }, t, n, r) {
+	return new io({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -4779,11 +4813,11 @@ function ws({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new Qa(),
+		kdf: new oo(),
 		aead: t
 	});
 }
-function Ts(e) {
+function Ms(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -4791,82 +4825,82 @@ function Ts(e) {
 	};
 }
 // node_modules/@noble/hashes/_u64.js
-var Es = /* @__PURE__ */ BigInt(2 ** 32 - 1), Ds = /* @__PURE__ */ BigInt(32);
-function Os(e, t = !1) {
+var Ns = /* @__PURE__ */ BigInt(2 ** 32 - 1), Ps = /* @__PURE__ */ BigInt(32);
+function Fs(e, t = !1) {
 	return t ? {
-		h: Number(e & Es),
-		l: Number(e >> Ds & Es)
+		h: Number(e & Ns),
+		l: Number(e >> Ps & Ns)
 	} : {
-		h: Number(e >> Ds & Es) | 0,
-		l: Number(e & Es) | 0
+		h: Number(e >> Ps & Ns) | 0,
+		l: Number(e & Ns) | 0
 	};
 }
-function ks(e, t = !1) {
+function Is(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Os(e[a], t);
+		let { h: n, l: o } = Fs(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var As = (e, t, n) => e << n | t >>> 32 - n, js = (e, t, n) => t << n | e >>> 32 - n, Ms = (e, t, n) => t << n - 32 | e >>> 64 - n, Ns = (e, t, n) => e << n - 32 | t >>> 64 - n;
+var Ls = (e, t, n) => e << n | t >>> 32 - n, Rs = (e, t, n) => t << n | e >>> 32 - n, zs = (e, t, n) => t << n - 32 | e >>> 64 - n, Bs = (e, t, n) => e << n - 32 | t >>> 64 - n;
 // node_modules/@noble/hashes/utils.js
-function Ps(e) {
+function Vs(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Fs(e, t = "") {
+function Hs(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function Is(e, t, n = "") {
-	let r = Ps(e), i = e?.length, a = t !== void 0;
+function Us(e, t, n = "") {
+	let r = Vs(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Ls(e) {
+function Ws(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	Fs(e.outputLen), Fs(e.blockLen);
+	Hs(e.outputLen), Hs(e.blockLen);
 }
-function Rs(e, t = !0) {
+function Gs(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function zs(e, t) {
-	Is(e, void 0, "digestInto() output");
+function Ks(e, t) {
+	Us(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function Bs(e) {
+function qs(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function Vs(...e) {
+function Js(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function Hs(e) {
+function Ys(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function Us(e, t) {
+function Xs(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var Ws = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Gs(e) {
+var Zs = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Qs(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function Ks(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Gs(e[t]);
+function $s(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Qs(e[t]);
 	return e;
 }
-var qs = Ws ? (e) => e : Ks;
-function Js(e, t = {}) {
+var ec = Zs ? (e) => e : $s;
+function tc(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var Ys = (e) => ({ oid: Uint8Array.from([
+var nc = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -4878,36 +4912,36 @@ var Ys = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), Xs = BigInt(0), Zs = BigInt(1), Qs = BigInt(2), $s = BigInt(7), ec = BigInt(256), tc = BigInt(113), nc = [], rc = [], ic = [];
-for (let e = 0, t = Zs, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], nc.push(2 * (5 * r + n)), rc.push((e + 1) * (e + 2) / 2 % 64);
-	let i = Xs;
-	for (let e = 0; e < 7; e++) t = (t << Zs ^ (t >> $s) * tc) % ec, t & Qs && (i ^= Zs << (Zs << BigInt(e)) - Zs);
-	ic.push(i);
+]) }), rc = BigInt(0), ic = BigInt(1), ac = BigInt(2), oc = BigInt(7), sc = BigInt(256), cc = BigInt(113), lc = [], uc = [], dc = [];
+for (let e = 0, t = ic, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], lc.push(2 * (5 * r + n)), uc.push((e + 1) * (e + 2) / 2 % 64);
+	let i = rc;
+	for (let e = 0; e < 7; e++) t = (t << ic ^ (t >> oc) * cc) % sc, t & ac && (i ^= ic << (ic << BigInt(e)) - ic);
+	dc.push(i);
 }
-var ac = ks(ic, !0), oc = ac[0], sc = ac[1], cc = (e, t, n) => n > 32 ? Ms(e, t, n) : As(e, t, n), lc = (e, t, n) => n > 32 ? Ns(e, t, n) : js(e, t, n);
-function uc(e, t = 24) {
+var fc = Is(dc, !0), pc = fc[0], mc = fc[1], hc = (e, t, n) => n > 32 ? zs(e, t, n) : Ls(e, t, n), gc = (e, t, n) => n > 32 ? Bs(e, t, n) : Rs(e, t, n);
+function _c(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = cc(a, o, 1) ^ n[r], c = lc(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = hc(a, o, 1) ^ n[r], c = gc(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = rc[n], a = cc(t, i, r), o = lc(t, i, r), s = nc[n];
+			let r = uc[n], a = hc(t, i, r), o = gc(t, i, r), s = lc[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= oc[r], e[1] ^= sc[r];
+		e[0] ^= pc[r], e[1] ^= mc[r];
 	}
-	Vs(n);
+	Js(n);
 }
-var dc = class e {
+var vc = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -4920,17 +4954,17 @@ var dc = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Fs(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Bs(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Hs(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = qs(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		qs(this.state32), uc(this.state32, this.rounds), qs(this.state32), this.posOut = 0, this.pos = 0;
+		ec(this.state32), _c(this.state32, this.rounds), ec(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Rs(this), Is(e);
+		Gs(this), Us(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -4946,7 +4980,7 @@ var dc = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Rs(this, !1), Is(e), this.finish();
+		Gs(this, !1), Us(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -4960,94 +4994,94 @@ var dc = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return Fs(e), this.xofInto(new Uint8Array(e));
+		return Hs(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (zs(e, this), this.finished) throw Error("digest() was already called");
+		if (Ks(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, Vs(this.state);
+		this.destroyed = !0, Js(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, fc = /* @__PURE__ */ ((e, t, n, r = {}) => Js(() => new dc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Ys(8)), { subtle: pc } = crypto, mc = pc, hc = { name: "ML-KEM-768" }, gc = "raw-public", _c = async (e, t) => new Uint8Array(await pc.deriveBits({
+}, yc = /* @__PURE__ */ ((e, t, n, r = {}) => tc(() => new vc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ nc(8)), { subtle: bc } = crypto, xc = bc, Sc = { name: "ML-KEM-768" }, Cc = "raw-public", wc = async (e, t) => new Uint8Array(await bc.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), vc = async (e, t = "raw") => new Uint8Array(await pc.exportKey(t, e)), yc = new Za(), bc = {
+}, e, 256)), Tc = async (e, t = "raw") => new Uint8Array(await bc.exportKey(t, e)), Ec = new ao(), Dc = {
 	id: 16,
 	async generate() {
-		let e = await pc.generateKey({
+		let e = await bc.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return xc(e.privateKey, await vc(e.publicKey));
+		return Oc(e.privateKey, await Tc(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await yc.encap({ recipientPublicKey: await Sc(e) });
+		let { enc: t, sharedSecret: n } = await Ec.encap({ recipientPublicKey: await kc(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function xc(e, t) {
+function Oc(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await Sc(t)
+				publicKey: await kc(t)
 			};
-			return new Uint8Array(await yc.decap({
+			return new Uint8Array(await Ec.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw T();
+				throw w();
 			}));
 		}
 	};
 }
-var Sc = (e) => yc.deserializePublicKey(e).catch(() => {
-	throw T();
-}), Cc = 1184, wc = 1088, Tc = {
+var kc = (e) => Ec.deserializePublicKey(e).catch(() => {
+	throw w();
+}), Ac = 1184, jc = 1088, Mc = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([pc.generateKey(hc, !1, ["encapsulateBits", "decapsulateBits"]), pc.generateKey("X25519", !1, ["deriveBits"])]);
-		return Ec(async (t) => new Uint8Array(await mc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await vc(e.publicKey, gc), await vc(t.publicKey)));
+		let [e, t] = await Promise.all([bc.generateKey(Sc, !1, ["encapsulateBits", "decapsulateBits"]), bc.generateKey("X25519", !1, ["deriveBits"])]);
+		return Nc(async (t) => new Uint8Array(await xc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Tc(e.publicKey, Cc), await Tc(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw T();
-		let t = e.slice(Cc), [n, r, i] = await Promise.all([
-			pc.importKey(gc, e.slice(0, Cc), hc, !0, ["encapsulateBits"]).catch(() => {
-				throw T();
+		if (e.length !== 1216) throw w();
+		let t = e.slice(Ac), [n, r, i] = await Promise.all([
+			bc.importKey(Cc, e.slice(0, Ac), Sc, !0, ["encapsulateBits"]).catch(() => {
+				throw w();
 			}),
-			pc.importKey("raw", t, "X25519", !0, []),
-			pc.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await mc.encapsulateBits("ML-KEM-768", n), s = await vc(i.publicKey), c = Dc(new Uint8Array(a), await _c(i.privateKey, r), s, t);
+			bc.importKey("raw", t, "X25519", !0, []),
+			bc.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await xc.encapsulateBits("ML-KEM-768", n), s = await Tc(i.publicKey), c = Pc(new Uint8Array(a), await wc(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function Ec(e, t, n) {
+function Nc(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw T();
-			let i = r.slice(wc), a = await pc.importKey("raw", i, "X25519", !0, []);
-			return Dc(await e(r.slice(0, wc)), await _c(t, a), i, n.slice(Cc));
+			if (r.length !== 1120) throw w();
+			let i = r.slice(jc), a = await bc.importKey("raw", i, "X25519", !0, []);
+			return Pc(await e(r.slice(0, jc)), await wc(t, a), i, n.slice(Ac));
 		}
 	};
 }
-function Dc(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = fc(i);
+function Pc(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = yc(i);
 	for (let n of [
 		e,
 		t,
@@ -5055,21 +5089,21 @@ function Dc(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Oc;
-function kc() {
-	return Oc ??= Tc.generate().then(() => !0, () => !1), Oc;
+var Fc;
+function Ic() {
+	return Fc ??= Mc.generate().then(() => !0, () => !1), Fc;
 }
 // src/lib/e2ee/connectorcert.ts
-var Ac = 2400, jc = 5, Mc = 2 ** 40, Nc = 8192, Pc = 3e5, Fc = 864e5, Ic = [
+var Lc = 2400, Rc = 5, zc = 2 ** 40, Bc = 8192, Vc = 3e5, Hc = 864e5, Uc = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions"
-], Lc = (e, ...t) => y(v(`${e}\0`), ...t.map(x));
-function Rc(e) {
-	let t = new E(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
+], Wc = (e, ...t) => y(v(`${e}\0`), ...t.map(re));
+function Gc(e) {
+	let t = new T(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
-	let a = new E(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
+	let a = new T(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
 		s(),
 		s(),
 		s()
@@ -5079,8 +5113,8 @@ function Rc(e) {
 		a.integer(8)
 	];
 	a.end();
-	let m = f < p && p < Mc && (p - f) * 1e3 <= Fc;
-	if (o !== 1 || !m || i.length > jc || e.length > Ac) throw Error("e2ee: malformed connector certificate");
+	let m = f < p && p < zc && (p - f) * 1e3 <= Hc;
+	if (o !== 1 || !m || i.length > Rc || e.length > Lc) throw Error("e2ee: malformed connector certificate");
 	return {
 		domain: c,
 		type: l,
@@ -5093,20 +5127,20 @@ function Rc(e) {
 		signature: r
 	};
 }
-async function zc(e, t) {
+async function Kc(e, t) {
 	try {
-		let n = w(e), r = new E(n), [i, a, o] = [
-			Rc(r.bytes16()),
+		let n = C(e), r = new T(n), [i, a, o] = [
+			Gc(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), C(n) !== e || i.type !== t.kind || !Ic.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), S(n) !== e || i.type !== t.kind || !Uc.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
-		let s = Lc("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
-		return await va(i.key, s, o) ? {
+		let s = Wc("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
+		return await Ea(i.key, s, o) ? {
 			subject: t,
 			encryptionKey: a,
 			certificate: i
@@ -5115,30 +5149,30 @@ async function zc(e, t) {
 		return null;
 	}
 }
-async function Bc({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
+async function qc({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
 	try {
-		let o = await vs(r, a, n);
-		return o !== null && o.names.includes(i) && await hs(o, y(v("sotto kms 1 connector\0"), e), t);
+		let o = await Ts(r, a, n);
+		return o !== null && o.names.includes(i) && await Ss(o, y(v("sotto kms 1 connector\0"), e), t);
 	} catch {
 		return !1;
 	}
 }
-async function Vc({ certificate: e }, t, n, r) {
+async function Jc({ certificate: e }, t, n, r) {
 	let i = e.chain.length > 0;
-	return e.domain === t.domain ? await Bc(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Pc) || !r && n > e.until + Pc ? "invalid" : n > e.until + Fc ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
+	return e.domain === t.domain ? await qc(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Vc) || !r && n > e.until + Vc ? "invalid" : n > e.until + Hc ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
 }
-async function Hc({ subject: e, encryptionKey: t }, n, r, i) {
-	if (r.length > Nc) throw new l("too_large");
-	let a = Lc(`sotto connector 1 ${i ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), o = y(a, r), s = i ? y(await i(o), r) : y(r);
+async function Yc({ subject: e, encryptionKey: t }, n, r, i) {
+	if (r.length > Bc) throw new l("too_large");
+	let a = Wc(`sotto connector 1 ${i ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), o = y(a, r), s = i ? y(await i(o), r) : y(r);
 	try {
-		let { enc: e, context: n } = await xs(bc, ys, t, a);
+		let { enc: e, context: n } = await Os(Dc, Es, t, a);
 		return y(e, await n.seal(s));
 	} finally {
 		for (let e of [o, s]) e.fill(0);
 	}
 }
 // src/lib/e2ee/certifications.ts
-var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", Zc = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), Qc = class {
+var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", il = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), al = class {
 	provider;
 	room;
 	changed;
@@ -5151,40 +5185,40 @@ var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = 
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - Jc, !1);
+		this.fetchTrust(performance.now() - tl, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !Xc(e) ? e : {
+		return !e.connector || !rl(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(Zc(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(il(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(Zc(e));
+		let t = this.checks.get(il(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
 	isUnverified(e) {
-		let t = this.checks.get(Zc(e));
+		let t = this.checks.get(il(e));
 		return t?.result.state === "uncertified" && t.proof !== null;
 	}
 	retain(e) {
-		let t = new Set(e.filter(Xc).map(Zc));
+		let t = new Set(e.filter(rl).map(il));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
 		this.closed = !0, clearTimeout(this.retryTimer);
 	}
 	startCheck(e, t) {
-		let n = At(e);
-		if (!n.connector || !Xc(n)) return null;
-		let r = this.checks.get(Zc(n));
-		if (r && (r.result.state === "invalid" || S(r.credential, e.credential))) return r.done;
+		let n = Rt(e);
+		if (!n.connector || !rl(n)) return null;
+		let r = this.checks.get(il(n));
+		if (r && (r.result.state === "invalid" || x(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
 			seenAt: performance.now(),
@@ -5193,9 +5227,9 @@ var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = 
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(Zc(n), i);
-		let { kind: a } = n.connector, { certificate: o } = wt(e.credential);
-		return typeof o != "string" || o === "" || !Ic.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = zc(o, {
+		this.checks.set(il(n), i);
+		let { kind: a } = n.connector, { certificate: o } = Mt(e.credential);
+		return typeof o != "string" || o === "" || !Uc.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = Kc(o, {
 			kind: a,
 			room: this.room,
 			participant: n.participant,
@@ -5208,9 +5242,9 @@ var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = 
 			e.result = { state: "invalid" };
 			return;
 		}
-		let a = C(t.certificate.key), o = async (e) => {
+		let a = S(t.certificate.key), o = async (e) => {
 			if (!e) return null;
-			let i = await Vc(t, e, e.clockAtZero + n, r);
+			let i = await Jc(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
 			let { basis: o, fingerprint: s } = e.service;
 			return i === "certified" ? {
@@ -5221,9 +5255,9 @@ var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = 
 				fingerprint: s
 			} : { state: i };
 		}, s = async (e) => o(await this.fetchTrust(e, t.certificate.chain.length === 0)), c = await o(this.trustByServiceKey.get(a));
-		if (c?.state !== "certified" && (c = await s(n - Gc)), c?.state !== "certified" && (c = await s(c ? n : n - qc) ?? c), !c && e.result !== i) return;
+		if (c?.state !== "certified" && (c = await s(n - Qc)), c?.state !== "certified" && (c = await s(c ? n : n - el) ?? c), !c && e.result !== i) return;
 		e.result = c ?? { state: "uncertified" };
-		let l = !c && performance.now() - n < Jc ? Yc : Jc;
+		let l = !c && performance.now() - n < tl ? nl : tl;
 		e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), l));
 	}
 	async retry() {
@@ -5237,19 +5271,19 @@ var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = 
 		let n = performance.now(), r = new Promise((e) => {
 			let i = !1, a = setTimeout(() => {
 				i = !0, e(null);
-			}, Uc);
+			}, Xc);
 			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((r) => {
 				let a = r ? {
 					...r,
 					clockAtZero: Date.now() + r.clockOffsetMs - performance.now()
 				} : null;
-				e(a), !a || !i || this.closed || performance.now() - n > Wc || (this.request = {
+				e(a), !a || !i || this.closed || performance.now() - n > Zc || (this.request = {
 					at: n,
 					withChain: t,
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				D("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < Kc && (this.request = null), e(null);
+				E("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < $c && (this.request = null), e(null);
 			}).finally(() => clearTimeout(a));
 		});
 		return this.request = {
@@ -5258,11 +5292,11 @@ var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = 
 			trust: r
 		}, r;
 	}
-}, $c = 6e4, el = 2e4, tl = (e) => e.connector?.certification?.state, nl = (e) => ({
+}, ol = 6e4, sl = 2e4, cl = (e) => e.connector?.certification?.state, ll = (e) => ({
 	topic: "uncertified",
-	id: Zt(e) ?? "",
+	id: on(e) ?? "",
 	name: e.name
-}), rl = class {
+}), ul = class {
 	certifications;
 	self;
 	hooks;
@@ -5272,21 +5306,21 @@ var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = 
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new Qc(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new al(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = tl(this.certifications.describe(e));
+		let { participant: n, name: r } = e, i = cl(this.certifications.describe(e));
 		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
-		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(nl(e))) return this.stopWaiting(n), !0;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(ll(e))) return this.stopWaiting(n), !0;
 		if (this.certifications.isUnverified(e)) {
 			let e = this.unverifiedSince.get(n) ?? performance.now();
-			if (this.unverifiedSince.set(n, e), performance.now() - e < el) return !1;
+			if (this.unverifiedSince.set(n, e), performance.now() - e < sl) return !1;
 		}
-		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), $c)), this.hooks.sendConsent.askToAdd(nl(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), ol)), this.hooks.sendConsent.askToAdd(ll(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
 		return this.waiting.has(e) || this.unverifiedSince.has(e);
@@ -5295,20 +5329,20 @@ var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = 
 		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => tl(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => cl(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => tl(e) === "uncertified").map(nl).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => cl(e) === "uncertified").map(ll).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
 		return this.hooks.withEpoch(async ({ members: r, mls: i }) => {
 			let a = [...r.values()].find((t) => t.participant === e && t.connector?.admittedBy === this.self), o = a && this.certifications.findProof(a);
 			if (!o) throw new l("connector_uncertified");
-			return Hc(o, t, n, (e) => i.sign(e));
+			return Yc(o, t, n, (e) => i.sign(e));
 		});
 	}
 	close() {
@@ -5318,7 +5352,7 @@ var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = 
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, il = 3, al = 10, ol = 3, sl = 30, cl = class {
+}, dl = 3, fl = 10, pl = 3, ml = 30, hl = class {
 	history = [];
 	undecryptable = [];
 	observe(e, t) {
@@ -5327,11 +5361,11 @@ var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = 
 			owner: t
 		})));
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
-			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && ll(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i(sl, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
-			return a && !this.undecryptable.some((t) => ll(t, e.owner)) && this.undecryptable.push(e.owner), [
-				["tampered", e.report.forged > 0 && r("forged") >= il],
-				["replayed", e.report.replayed > 0 && r("replayed") >= al],
-				["swapped", i(ol, (t) => dl(t) && t.report.origin?.participant === e.report.origin?.participant)],
+			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && gl(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i(ml, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
+			return a && !this.undecryptable.some((t) => gl(t, e.owner)) && this.undecryptable.push(e.owner), [
+				["tampered", e.report.forged > 0 && r("forged") >= dl],
+				["replayed", e.report.replayed > 0 && r("replayed") >= fl],
+				["swapped", i(pl, (t) => vl(t) && t.report.origin?.participant === e.report.origin?.participant)],
 				["undecryptable", a]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
@@ -5340,31 +5374,31 @@ var Uc = 5e3, Wc = 6e4, Gc = 6e4, Kc = 1e3, qc = 15e3, Jc = 3e4, Yc = 3e3, Xc = 
 		});
 	}
 	listDroppedSlots() {
-		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(ul).map((e) => e.report.mid));
+		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(_l).map((e) => e.report.mid));
 		return e.filter((e) => t.length > 0 && t.every((t) => t.includes(e)));
 	}
 	takeRecovered() {
 		let e = this.undecryptable;
-		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => ll(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
+		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => gl(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
 	}
-}, ll = (e, t) => e.participant === t.participant && e.source === t.source, ul = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
-function dl({ report: { origin: e }, owner: t }) {
-	return e !== null && !ll(e, t);
+}, gl = (e, t) => e.participant === t.participant && e.source === t.source, _l = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
+function vl({ report: { origin: e }, owner: t }) {
+	return e !== null && !gl(e, t);
 }
 // src/lib/account/device.ts
-var { subtle: fl } = crypto;
-async function pl() {
+var { subtle: yl } = crypto;
+async function bl() {
 	try {
-		return await ml(await fl.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await xl(await yl.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return ml(await fl.generateKey({
+		return xl(await yl.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function ml({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await fl.exportKey("jwk", t);
+async function xl({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await yl.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -5379,76 +5413,76 @@ async function ml({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function hl({ key: e }, t) {
-	return new Uint8Array(await fl.sign(e.algorithm.name === "ECDSA" ? {
+async function Sl({ key: e }, t) {
+	return new Uint8Array(await yl.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function gl(e, t) {
-	return hl(e, y(v("sotto kms 1 client"), b(0, 1), t));
+function Cl(e, t) {
+	return Sl(e, y(v("sotto kms 1 client"), b(0, 1), t));
 }
-async function _l(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function wl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: vl(),
+		jti: Tl(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = C(await ie(v(r)))), i && (o.nonce = i);
+	r && (o.ath = S(await ae(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => C(v(JSON.stringify(e)))).join(".");
-	return `${s}.${C(await hl(e, v(s)))}`;
+	}, o].map((e) => S(v(JSON.stringify(e)))).join(".");
+	return `${s}.${S(await Sl(e, v(s)))}`;
 }
-function vl() {
-	return C(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+function Tl() {
+	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function yl(e) {
+async function El(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await fl.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => fl.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await yl.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => yl.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return ml({
-		privateKey: await fl.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return xl({
+		privateKey: await yl.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: bl } = crypto, xl = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), x(v(e)), x(v(t)), x(n));
-async function Sl(e, t, n) {
+var { subtle: Dl } = crypto, Ol = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), re(v(e)), re(v(t)), re(n));
+async function kl(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: C(await hl(e, xl(n)))
+		signature: S(await Sl(e, Ol(n)))
 	};
 }
-async function Cl(e, t, n) {
+async function Al(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await wl(r, n), s = Tl(i);
-		if (!o || o.jkt !== C(await ie(v(JSON.stringify(s))))) return null;
-		if (s.kty !== "EC") return await va(w(s.x), xl(t), w(a)) ? o : null;
+		let { attestation: r, key: i, signature: a } = e, o = await jl(r, n), s = Ml(i);
+		if (!o || o.jkt !== S(await ae(v(JSON.stringify(s))))) return null;
+		if (s.kty !== "EC") return await Ea(C(s.x), Ol(t), C(a)) ? o : null;
 		let c = {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		}, l = await bl.importKey("jwk", s, c, !1, ["verify"]);
-		return await bl.verify(c, l, w(a), xl(t)) ? o : null;
+		}, l = await Dl.importKey("jwk", s, c, !1, ["verify"]);
+		return await Dl.verify(c, l, C(a), Ol(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function wl(e, t) {
+async function jl(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
-	for (let e of t) if (await va(e, v(`${n}.${r}`), w(i))) return JSON.parse(new TextDecoder().decode(w(r)));
+	for (let e of t) if (await Ea(e, v(`${n}.${r}`), C(i))) return JSON.parse(new TextDecoder().decode(C(r)));
 	return null;
 }
-function Tl(e) {
+function Ml(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -5461,7 +5495,7 @@ function Tl(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var El = 6e4, Dl = 2e3, Ol = 6e4, kl = 864e5, Al = class {
+var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
 	service = null;
 	provider;
 	room;
@@ -5472,7 +5506,7 @@ var El = 6e4, Dl = 2e3, Ol = 6e4, kl = 864e5, Al = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Dl;
+	retryMs = Pl;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -5483,16 +5517,16 @@ var El = 6e4, Dl = 2e3, Ol = 6e4, kl = 864e5, Al = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: Ot(e.credential).participant
+			participant: It(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = wt(r).identity;
+			let t = Mt(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && S(a.leaf.signatureKey, i) && S(a.credential, r) || (a = {
+			a && x(a.leaf.signatureKey, i) && x(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -5518,7 +5552,7 @@ var El = 6e4, Dl = 2e3, Ol = 6e4, kl = 864e5, Al = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : kl);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Il);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -5527,10 +5561,10 @@ var El = 6e4, Dl = 2e3, Ol = 6e4, kl = 864e5, Al = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Dl;
+				this.retryMs = Pl;
 			} catch (e) {
 				let { code: t } = u(e);
-				D("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+				E("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
 			}
 			this.running = !1, this.changed();
 		}
@@ -5538,18 +5572,18 @@ var El = 6e4, Dl = 2e3, Ol = 6e4, kl = 864e5, Al = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Ol);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Fl);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - El), i = await Cl(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await Cl(t, e, r.keys));
+		let r = await this.issuerSince(n - Nl), i = await Al(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await Al(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: Et(i.name),
+			name: Pt(i.name),
 			email: i.email,
 			organization: i.org,
 			...i.sub && { account: `${i.sub}@${i.org}` }
@@ -5565,7 +5599,7 @@ var El = 6e4, Dl = 2e3, Ol = 6e4, kl = 864e5, Al = class {
 		}
 		return this.issuer;
 	}
-}, jl = class {
+}, Rl = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -5574,8 +5608,8 @@ var El = 6e4, Dl = 2e3, Ol = 6e4, kl = 864e5, Al = class {
 			number: e,
 			members: r
 		}), {
-			added: Ml(r, n),
-			removed: Ml(n, r)
+			added: zl(r, n),
+			removed: zl(n, r)
 		};
 	}
 	invite(e) {
@@ -5595,9 +5629,9 @@ var El = 6e4, Dl = 2e3, Ol = 6e4, kl = 864e5, Al = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, Ml = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function Nl(e, t, n = !1) {
-	let r = t.connector && !Jt(t) && {
+}, zl = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function Bl(e, t, n = !1) {
+	let r = t.connector && !nn(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
 	};
@@ -5610,23 +5644,23 @@ function Nl(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var Pl = 32, Fl = v("sottovl2"), Il = 32, Ll = 16, Rl = 12, zl = 16384, Bl = (e) => /^vl_[\w-]{43}$/.test(e), Vl = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function Hl(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Rl));
+var Vl = 32, Hl = v("sottovl2"), Ul = 32, Wl = 16, Gl = 12, Kl = 16384, ql = (e) => /^vl_[\w-]{43}$/.test(e), Jl = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function Yl(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Gl));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function Ul(e, t, n) {
+async function Xl(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, Rl),
+		iv: n.slice(0, Gl),
 		additionalData: t
-	}, e, n.slice(Rl)));
+	}, e, n.slice(Gl)));
 }
-var Wl = class e {
+var Zl = class e {
 	token;
 	id;
 	room;
@@ -5635,15 +5669,15 @@ var Wl = class e {
 		this.room = e, this.token = t, this.id = n, this.wrappingKey = r;
 	}
 	static async parse(t, n) {
-		let r = w(n);
-		return r.length === 48 ? e.import("", r) : (await Gl.parse(t, n)).access;
+		let r = C(n);
+		return r.length === 48 ? e.import("", r) : (await Ql.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${C(n.slice(0, Il))}`, i = `vl_${C(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
-		return new e(t, r, i, await Vl(n.slice(Il)));
+		let r = `vl1.${S(n.slice(0, Ul))}`, i = `vl_${S(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
+		return new e(t, r, i, await Jl(n.slice(Ul)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = zl, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+		let r = Kl, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
 			r -= v(t).length;
 			let n = v(r < 0 ? "" : t);
 			return [
@@ -5653,12 +5687,12 @@ var Wl = class e {
 			];
 		}));
 		t.fill(0);
-		let a = await Hl(this.wrappingKey, this.bindEpoch(e), i);
-		return i.fill(0), C(y(b(e, 4), a));
+		let a = await Yl(this.wrappingKey, this.bindEpoch(e), i);
+		return i.fill(0), S(y(b(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = Kl(e), n = await Ul(this.wrappingKey, this.bindEpoch(t), w(e).slice(4)), r = new E(n), i = r.take(Ll), a = /* @__PURE__ */ new Map();
-		for (; r.left > 0;) a.set(r.integer(2), Et(new TextDecoder().decode(r.bytes16())));
+		let t = $l(e), n = await Xl(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new T(n), i = r.take(Wl), a = /* @__PURE__ */ new Map();
+		for (; r.left > 0;) a.set(r.integer(2), Pt(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
 			baseKey: i,
@@ -5668,7 +5702,7 @@ var Wl = class e {
 	bindEpoch(e) {
 		return y(b(e, 4), v(this.id), v(this.room));
 	}
-}, Gl = class e {
+}, Ql = class e {
 	text;
 	access;
 	keyV2;
@@ -5679,38 +5713,38 @@ var Wl = class e {
 		return this.access.id;
 	}
 	static generate(t, n = 2) {
-		let r = crypto.getRandomValues(new Uint8Array(Pl));
-		return n === 2 && r.set(Fl), e.parse(t, C(r));
+		let r = crypto.getRandomValues(new Uint8Array(Vl));
+		return n === 2 && r.set(Hl), e.parse(t, S(r));
 	}
 	static async parse(t, n) {
-		let r = w(n);
-		if (r.length !== Pl || C(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		let r = C(n);
+		if (r.length !== Vl || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: v(t),
 			info: v(e)
-		}, i, 8 * n)), o = Fl.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", Il), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Ll));
-		return new e(n, await Wl.import(o ? "" : t, s), o ? C(s) : "");
+		}, i, 8 * n)), o = Hl.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", Ul), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Wl));
+		return new e(n, await Zl.import(o ? "" : t, s), o ? S(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, C(await Ul(await Vl(n), /* @__PURE__ */ new Uint8Array(), w(r))));
+		return e.parse(t, S(await Xl(await Jl(n), /* @__PURE__ */ new Uint8Array(), C(r))));
 	}
 	async seal(e) {
-		return C(await Hl(await Vl(e), /* @__PURE__ */ new Uint8Array(), w(this.text)));
+		return S(await Yl(await Jl(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, Kl = (e) => new E(w(e)).integer(4), ql = ({ participant: e, connector: t }) => t?.kind === "viewers" || Bl(e), Jl = (e) => kt(e, "viewers") || ["recorder", "viewers"].includes(At(e).connector?.kind ?? "");
-async function Yl(e, t, n, r, i) {
+}, $l = (e) => new T(C(e)).integer(4), eu = ({ participant: e, connector: t }) => t?.kind === "viewers" || ql(e), tu = (e) => Lt(e, "viewers") || ["recorder", "viewers"].includes(Rt(e).connector?.kind ?? "");
+async function nu(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
-		member: At(e)
+		member: Rt(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(Jl)) return { active: !1 };
+	if (!o.every(tu)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
@@ -5726,22 +5760,22 @@ async function Yl(e, t, n, r, i) {
 		active: !0,
 		added: {
 			keyPackage: c.keyPackage,
-			member: At(await e.inspect(c.keyPackage))
+			member: Rt(await e.inspect(c.keyPackage))
 		}
 	};
 }
-function Xl(e) {
-	let t = e.filter(ql);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => Bl(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function ru(e) {
+	let t = e.filter(eu);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => ql(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/lib/e2ee/membership.ts
-var Zl = 4096, Ql = class extends Error {
+var iu = 4096, au = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, $l = class {
+}, ou = class {
 	mls;
 	room;
 	self;
@@ -5760,19 +5794,19 @@ var Zl = 4096, Ql = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Dt(this.self, await this.hooks.prove(e)))), C(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Ft(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
-		let n = e.create ? await this.applicant?.createGroup(St({
+		let n = e.create ? await this.applicant?.createGroup(At({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new Ql("handshake", "the task does not fit the group");
-		let r = tu(n), i = await Yl(this.mls, n, e, this.self.participant, t);
+		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new au("handshake", "the task does not fit the group");
+		let r = cu(n), i = await nu(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => ql(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => w(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => eu(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -5784,41 +5818,41 @@ var Zl = 4096, Ql = class extends Error {
 		}).finally(() => e.create && n.erase());
 		this.pending?.next.erase(), this.pending = d;
 		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
-		for (let e of f) this.signatureKeys.set(Ot(e.credential).participant, e.signatureKey);
+		for (let e of f) this.signatureKeys.set(It(e.credential).participant, e.signatureKey);
 		return {
 			...d,
-			invited: f.map(At),
+			invited: f.map(Rt),
 			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
 		};
 	}
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && C(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new Ql("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(w(t)));
+		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (!this.entered) throw new au("handshake", "a commit arrived outside the group");
+		return this.enter(e, await this.entered.mls.process(C(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new Ql("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(w(t)));
+		if (this.checkOrder(e), !this.applicant) throw new au("handshake", "a Welcome arrived without a KeyPackage");
+		return this.enter(e, await this.applicant.join(C(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant?.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new Ql("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new au("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(w(t)), i = At(r);
-			return ql(i) || n && !Jl(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			let r = await this.mls.inspect(C(t)), i = Rt(r);
+			return eu(i) || n && !tu(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let { participant: n } = Ot(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !Bl(n) && !S(r, t);
+		let { participant: n } = It(e), r = this.signatureKeys.get(n);
+		return r !== void 0 && !ql(n) && !x(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -5828,46 +5862,46 @@ var Zl = 4096, Ql = class extends Error {
 		}
 	}
 	checkAndEnter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = Ct(t.groupId);
-		if (Wt(r, this.hooks.pin())) throw new Ql("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new Ql("handshake", "the group is of another room, policy or epoch");
+		let { room: n, pin: r, epochOffset: i } = jt(t.groupId);
+		if (Qt(r, this.hooks.pin())) throw new au("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new au("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new Ql("impostor", "a participant has another signature key", Ot(a.credential).name);
+		if (a) throw new au("impostor", "a participant has another signature key", It(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: tu(t)
+			members: cu(t)
 		};
-		if (eu(this.entered, o, r), !Xl([...o.members.values()])) throw new Ql("connector", "the leaf of a viewer link is invalid");
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new Ql("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(Ot(e.credential).participant, e.signatureKey);
+		if (su(this.entered, o, r), !ru([...o.members.values()])) throw new au("connector", "the leaf of a viewer link is invalid");
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new au("connector", "a connector names this client, which did not add it");
+		for (let e of t.leaves) this.signatureKeys.set(It(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function eu(e, { mls: t, members: n }, r) {
+function su(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new Ql("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new au("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new Ql("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new au("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function tu({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, At(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new Ql("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Zl)) throw new Ql("handshake", "the group is too large");
+function cu({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, Rt(e)]));
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new au("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= iu)) throw new au("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var nu = "sotto.v1", ru = {
+var lu = "sotto.v1", uu = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, iu = {
+}, du = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -5877,7 +5911,7 @@ var nu = "sotto.v1", ru = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, au = 4096, ou = class {
+}, fu = 4096, pu = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -5904,7 +5938,7 @@ var nu = "sotto.v1", ru = {
 		return n && {
 			...e,
 			text: n.text,
-			name: Et(String(n.name ?? ""))
+			name: Pt(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -5947,8 +5981,8 @@ var nu = "sotto.v1", ru = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > ru.chatBytes) throw new l("too_large");
-		if (Tt(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
+		if (v(t).length > uu.chatBytes) throw new l("too_large");
+		if (Nt(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -5967,12 +6001,12 @@ var nu = "sotto.v1", ru = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > au && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > fu && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Tt(o.slice(0, ru.chatBytes))
+			text: Nt(o.slice(0, uu.chatBytes))
 		});
 	}
-}, su = 15e3, cu = 2e3, lu = .25, uu = ({ connector: e }) => e?.kind !== "viewers", du = class {
+}, mu = 15e3, hu = 2e3, gu = .25, _u = ({ connector: e }) => e?.kind !== "viewers", vu = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -6007,28 +6041,28 @@ var nu = "sotto.v1", ru = {
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!uu(e)) return "here";
+		if (!_u(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= su ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= mu ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > su ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > mu ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= su;
+		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= mu;
 	}
 	chargeGrace(e) {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), !(t <= 0)) {
 			this.chargedAt = e;
-			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, su) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, cu) * (this.isBusy ? lu : 1));
+			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, mu) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, hu) * (this.isBusy ? gu : 1));
 		}
 	}
-}, fu = class {
+}, yu = class {
 	messages;
 	send;
 	state;
@@ -6057,7 +6091,7 @@ var nu = "sotto.v1", ru = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => D("message dropped", String(e)));
+		}).catch((e) => E("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -6094,7 +6128,7 @@ var nu = "sotto.v1", ru = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, pu = 5e3, mu = 1e3, hu = class {
+}, bu = 5e3, xu = 1e3, Su = class {
 	frames;
 	consent;
 	changed;
@@ -6119,7 +6153,7 @@ var nu = "sotto.v1", ru = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), mu))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), xu))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -6128,7 +6162,7 @@ var nu = "sotto.v1", ru = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, pu);
+		}, bu);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -6147,7 +6181,7 @@ var nu = "sotto.v1", ru = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, gu = 75e3, _u = /* @__PURE__ */ new Uint8Array(), vu = (e) => e.exportSecret("sotto viewer link 1", _u, 16), yu = (e) => [...e?.members.values() ?? []].find(ql)?.participant, bu = class {
+}, Cu = 75e3, wu = /* @__PURE__ */ new Uint8Array(), Tu = (e) => e.exportSecret("sotto viewer link 1", wu, 16), Eu = (e) => [...e?.members.values() ?? []].find(eu)?.participant, Du = class {
 	room;
 	version;
 	hooks;
@@ -6167,39 +6201,39 @@ var nu = "sotto.v1", ru = {
 	obtainPath() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = yu(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = Eu(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && yu(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && Eu(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new l("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && Bl(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && ql(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
-		let { secret: n } = this, r = t.leaves.map((e) => [e.index, At(e)]);
+		let { secret: n } = this, r = t.leaves.map((e) => [e.index, Rt(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !ql(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !eu(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.access.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", _u, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", wu, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await vu(t))
+			linkSecret: await n.seal(await Tu(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = yu(e);
+		let r = Eu(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + gu), r === void 0 || this.revoked.has(r)) return;
-			let i = await Gl.open(this.room, await vu(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Cu), r === void 0 || this.revoked.has(r)) return;
+			let i = await Ql.open(this.room, await Tu(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -6211,28 +6245,28 @@ var nu = "sotto.v1", ru = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await Gl.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + gu, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await Ql.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + Cu, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + gu)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), gu);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Cu)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Cu);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && yu(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), yu(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(Jl) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
+		let { hooks: e } = this, t = () => this.heldId !== "" && Eu(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Eu(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(tu) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new l("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await Gl.generate(this.room, this.version);
-		yu(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + gu, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await Ql.generate(this.room, this.version);
+		Eu(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Cu, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (u(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -6241,16 +6275,16 @@ var nu = "sotto.v1", ru = {
 		if (e === "zero-trust") throw new l("viewer_link_zero_trust");
 		if (t === "fallback") throw new l("viewer_link_unencrypted");
 		if (!n) throw new l("viewer_link_pending");
-		if (!n.mls.leaves.every(Jl)) throw new l("viewer_link_outdated");
+		if (!n.mls.leaves.every(tu)) throw new l("viewer_link_outdated");
 	}
-}, xu = 6e4, Su = 15e3, Cu = 5e3, wu = 1e3, Tu = [
+}, Ou = 6e4, ku = 15e3, Au = 5e3, ju = 1e3, Mu = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], Eu = /* @__PURE__ */ new Uint8Array(), Du = (e) => e.exportSecret("sotto chat history 1", Eu, 16), Ou = class {
+], Nu = /* @__PURE__ */ new Uint8Array(), Pu = (e) => e.exportSecret("sotto chat history 1", Nu, 16), Fu = class {
 	frames;
 	text;
 	consent;
@@ -6264,13 +6298,13 @@ var nu = "sotto.v1", ru = {
 	transitions;
 	identities;
 	alarmReporter;
-	chatKeys = new Ro();
-	rosterWatch = new du();
-	keyHolders = new jl();
+	chatKeys = new Ko();
+	rosterWatch = new vu();
+	keyHolders = new Rl();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
-	frameWatch = new cl();
+	frameWatch = new hl();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -6280,11 +6314,11 @@ var nu = "sotto.v1", ru = {
 	closed = !1;
 	constructor(e, t, n, r) {
 		let { room: i, participant: a, roster: o } = n;
-		this.store = t, this.hooks = r, this.alarmReporter = new Ln(r.request), this.consent = new dt(a, "recorder"), this.streaming = new dt(a, "streaming"), this.telephones = new pt(a), this.frames = e.createFrames({
+		this.store = t, this.hooks = r, this.alarmReporter = new Gn(r.request), this.consent = new yt(a, "recorder"), this.streaming = new yt(a, "streaming"), this.telephones = new xt(a), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			unencryptable: r.unencryptable,
 			failed: r.failed
-		}), this.transitions = new hu(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Al(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new rl(i, a, {
+		}), this.transitions = new Su(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Ll(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new ul(i, a, {
 			identity: r.identity,
 			sendConsent: r.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -6294,7 +6328,7 @@ var nu = "sotto.v1", ru = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new $l(e.mls, i, {
+		}), this.membership = new ou(e.mls, i, {
 			participant: a,
 			name: o.find((e) => e.id === a)?.name ?? ""
 		}, {
@@ -6309,25 +6343,25 @@ var nu = "sotto.v1", ru = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new bu(n, {
+		}), this.viewerLinks = new Du(n, {
 			request: r.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let s = new ou(this.chatKeys, {
+		let s = new pu(this.chatKeys, {
 			sendEpoch: (e) => this.chatEpoch(e === "whiteboard" && t.get().encryption.policy !== "off"),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new fu(s, r.request, () => t.get());
+		this.text = new yu(s, r.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), wu), this.noteRoster(), this.enqueue(() => this.follow(e));
+		this.rosterTimer = setInterval(() => this.checkRoster(), ju), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && jn(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && zn(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -6357,7 +6391,7 @@ var nu = "sotto.v1", ru = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Cu);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Au);
 				return;
 		}
 	}
@@ -6396,7 +6430,7 @@ var nu = "sotto.v1", ru = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
-			D("e2ee failed", String(e)), this.alarm(e instanceof Ql ? {
+			E("e2ee failed", String(e)), this.alarm(e instanceof au ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -6408,16 +6442,16 @@ var nu = "sotto.v1", ru = {
 		});
 	}
 	send(e) {
-		e.catch((e) => D("e2ee request refused", u(e).code));
+		e.catch((e) => E("e2ee request refused", u(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(Kt(e)), e.epoch < (this.state?.epoch ?? 0)) throw new Ql("rollback", `the state names epoch ${e.epoch}`);
-		(Wt(Kt(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
+		if (await this.raisePin(en(e)), e.epoch < (this.state?.epoch ?? 0)) throw new au("rollback", `the state names epoch ${e.epoch}`);
+		(Qt(en(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: ku(e)
+			fallback: Iu(e)
 		} : {
 			...e,
 			policy: "required",
@@ -6431,7 +6465,7 @@ var nu = "sotto.v1", ru = {
 		this.checkRoster(), await t;
 	}
 	async raisePin(e) {
-		Wt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+		Qt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
@@ -6451,12 +6485,12 @@ var nu = "sotto.v1", ru = {
 		let { commit: t, welcome: n, next: r, refused: i, invited: a } = await this.membership.commit(e, this.viewerLinks.heldId);
 		this.logChanges(this.keyHolders.invite(a), []);
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
-			commit: C(t),
-			welcome: n ? C(n) : "",
-			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Du(r)) : ""
+			commit: S(t),
+			welcome: n ? S(n) : "",
+			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Pu(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = xu - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = Ou - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -6474,7 +6508,7 @@ var nu = "sotto.v1", ru = {
 	}
 	async advance(e, t, n, r) {
 		let i = this.membership.current !== null, a = await t().catch((t) => {
-			throw t instanceof Ql && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof au && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: o, members: s } = a;
 		this.identities.noteLeaves(o.leaves);
 		let c = this.connectors.certifications.verify(o.leaves, this.lastEpoch === 0);
@@ -6484,19 +6518,19 @@ var nu = "sotto.v1", ru = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Eu, 16)), n && await this.chatKeys.unwrap(await Du(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Nu, 16)), n && await this.chatKeys.unwrap(await Pu(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.hooks.entered?.(a, (e) => this.alarm(e)), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Eu, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Nu, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
-		}), D("e2ee epoch", e), await this.transitions.entered(e);
+		}), E("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => Nl("removed", e)), ...e.map((e) => Nl("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => Bl("removed", e)), ...e.map((e) => Bl("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch(e) {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -6509,7 +6543,7 @@ var nu = "sotto.v1", ru = {
 		return r.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + Su;
+		let t = performance.now() + ku;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -6572,7 +6606,7 @@ var nu = "sotto.v1", ru = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.lastEpoch,
 			...t !== "fallback" && { causes: [] },
-			code: e ? jt(e.mls.authenticator) : "",
+			code: e ? zt(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -6580,7 +6614,7 @@ var nu = "sotto.v1", ru = {
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		D("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
+		E("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -6589,49 +6623,49 @@ var nu = "sotto.v1", ru = {
 		});
 	}
 };
-function ku({ fallback: e }) {
+function Iu({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Tu.find((t) => t === e?.kind) ?? "policy",
+		kind: Mu.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/lib/e2ee/sframe/worker.ts?worker&inline
-var Au = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`attachStreams`:G.onrtctransform({transformer:e});break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", ju = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Au], { type: "text/javascript;charset=utf-8" });
-function Mu(e) {
+var Lu = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`attachStreams`:G.onrtctransform({transformer:e});break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", Ru = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Lu], { type: "text/javascript;charset=utf-8" });
+function zu(e) {
 	let t;
 	try {
-		if (t = ju && (self.URL || self.webkitURL).createObjectURL(ju), !t) throw "";
+		if (t = Ru && (self.URL || self.webkitURL).createObjectURL(Ru), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Au), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Lu), { name: e?.name });
 	}
 }
 // src/lib/e2ee/transform.ts
-var Nu = 1e4, Pu = { encodedInsertableStreams: !0 };
-function Fu(e) {
-	return new Lu(e);
+var Bu = 1e4, Vu = { encodedInsertableStreams: !0 };
+function Hu(e) {
+	return new Wu(e);
 }
-async function Iu() {
+async function Uu() {
 	if (typeof RTCRtpScriptTransform != "function" && !("createEncodedStreams" in (globalThis.RTCRtpSender?.prototype ?? {}))) return !1;
 	let e;
 	try {
-		e = new Mu();
+		e = new zu();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), Nu), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), Bu), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var Lu = class {
+var Wu = class {
 	hooks;
-	worker = new Mu();
+	worker = new zu();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -6707,13 +6741,13 @@ var Lu = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && Ru(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && Gu(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function Ru(e) {
+async function Gu(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -6747,7 +6781,7 @@ function R(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function zu(e, t) {
+function Ku(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -6756,13 +6790,13 @@ function zu(e, t) {
 		}
 	};
 }
-function Bu(e, t) {
-	return Hu(e, t, (e, t) => t);
+function qu(e, t) {
+	return Yu(e, t, (e, t) => t);
 }
-function Vu(e, t) {
+function Ju(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function Hu(e, t, n) {
+function Yu(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -6774,10 +6808,10 @@ function Hu(e, t, n) {
 		}
 	};
 }
-function Uu(e) {
+function Xu(e) {
 	return () => [e, 0];
 }
-function Wu() {
+function Zu() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -6802,35 +6836,35 @@ function V(e, t) {
 		return [i, a];
 	};
 }
-function Gu(e) {
+function Qu(e) {
 	return (t) => V(e, (e) => e)(t);
 }
-var Ku = [0, () => {}], qu = (e) => [1, (t, n) => {
+var $u = [0, () => {}], ed = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], Ju = (e, t) => {
+}], td = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, Yu = (e) => [2, (t, n) => {
+}, nd = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], Xu = (e, t) => {
+}], rd = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, Zu = (e) => [4, (t, n) => {
+}, id = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], Qu = (e, t) => {
+}], ad = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, $u = (e) => [8, (t, n) => {
+}, od = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], ed = (e, t) => {
+}], sd = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -6838,12 +6872,12 @@ var Ku = [0, () => {}], qu = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = td(e.length);
+	let [t, n] = cd(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function td(e) {
+function cd(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -6855,35 +6889,35 @@ function td(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new ho("Length too large to encode (max is 2^30 - 1)");
+	throw new Co("Length too large to encode (max is 2^30 - 1)");
 }
-function nd(e, t = 0) {
-	if (t >= e.length) throw new ho("Offset beyond buffer");
+function ld(e, t = 0) {
+	if (t >= e.length) throw new Co("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new ho("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new Co("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new ho("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new Co("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new ho("8-byte length not supported in this implementation");
+	throw new Co("8-byte length not supported in this implementation");
 }
 var U = (e, t) => {
-	if (t >= e.length) throw new ho("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = nd(e, t), i = r + n;
-	if (t + i > e.length) throw new ho("Data length exceeds buffer");
+	if (t >= e.length) throw new Co("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = ld(e, t), i = r + n;
+	if (t + i > e.length) throw new Co("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function W(e) {
@@ -6895,7 +6929,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = td(n);
+		let [i, a] = cd(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -6915,42 +6949,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function rd(e) {
-	return V([W(V([B(H, oo), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+function ud(e) {
+	return V([W(V([B(H, ho), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function id(e) {
-	return L(G(R([L(U, ao), e], (e, t) => [e, t])), (e) => {
+function dd(e) {
+	return L(G(R([L(U, mo), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function ad(e, t) {
+function fd(e, t) {
 	return B(W(V([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function od(e, t) {
+function pd(e, t) {
 	return L(G(R([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function sd(e) {
-	return B(W(V([$u, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function md(e) {
+	return B(W(V([od, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function cd(e) {
-	return L(G(R([ed, e], (e, t) => [e, t])), (e) => new Map(e));
+function hd(e) {
+	return L(G(R([sd, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function ld(e, t, n) {
-	return n.digest(ud(e, t));
+function gd(e, t, n) {
+	return n.digest(_d(e, t));
 }
-function ud(e, t) {
+function _d(e, t) {
 	let n = new TextEncoder().encode(e);
-	return z(Gu([H, H]))([n, t]);
+	return z(Qu([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function dd(e) {
+function vd(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -6963,9 +6997,9 @@ function dd(e) {
 		}];
 	};
 }
-function fd(e) {
+function yd(e) {
 	return (t, n) => {
-		if (Ju(t, n)?.[0] == 1) {
+		if (td(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -6973,29 +7007,29 @@ function fd(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function pd(e) {
-	return (t) => Object.values(e).includes(t) ? md(e)[t] : void 0;
+function bd(e) {
+	return (t) => Object.values(e).includes(t) ? xd(e)[t] : void 0;
 }
-function md(e) {
+function xd(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function hd(e) {
+function Sd(e) {
 	return (t) => {
-		let n = pd(e)(t);
+		let n = bd(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function gd(e) {
+function Cd(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var _d = {
+var wd = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -7015,219 +7049,219 @@ var _d = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, vd = B(Yu, gd(_d)), yd = zu(Xu, hd(_d)), bd = {
+}, Td = B(nd, Cd(wd)), Ed = Ku(rd, Sd(wd)), Dd = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, xd = B(Yu, (e) => bd[e]), Sd = zu(Xu, pd(bd));
+}, Od = B(nd, (e) => Dd[e]), kd = Ku(rd, bd(Dd));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function Cd(e, t) {
+function Ad(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var wd = (e) => typeof e == "number" ? Yu(e) : xd(e), Td = Vu(Sd, Xu), Ed = V([wd, H], (e) => [e.extensionType, e.extensionData]), Dd = R([Td, U], (e, t) => ({
+var jd = (e) => typeof e == "number" ? nd(e) : Od(e), Md = Ju(kd, rd), Nd = V([jd, H], (e) => [e.extensionType, e.extensionData]), Pd = R([Md, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Od(e, t) {
-	return e.filter((e) => !kd(e.extensionType)).every((e) => t.extensions.includes(Ad(e.extensionType)));
+function Fd(e, t) {
+	return e.filter((e) => !Id(e.extensionType)).every((e) => t.extensions.includes(Ld(e.extensionType)));
 }
-function kd(e) {
+function Id(e) {
 	return typeof e != "number";
 }
-function Ad(e) {
-	return typeof e == "number" ? e : bd[e];
+function Ld(e) {
+	return typeof e == "number" ? e : Dd[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function jd(e, t, n, r) {
-	return r.sign(e, z(Gu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function Rd(e, t, n, r) {
+	return r.sign(e, z(Qu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function Md(e, t, n, r, i) {
-	return i.verify(e, z(Gu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function zd(e, t, n, r, i) {
+	return i.verify(e, z(Qu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Nd = { mls10: 1 }, Pd = B(Yu, (e) => Nd[e]), Fd = zu(Xu, pd(Nd)), Id = {
+var Bd = { mls10: 1 }, Vd = B(nd, (e) => Bd[e]), Hd = Ku(rd, bd(Bd)), Ud = {
 	basic: 1,
 	x509: 2
-}, Ld = B(Yu, gd(Id)), Rd = zu(Xu, hd(Id)), zd = V([
-	W(Pd),
-	W(vd),
-	W(Yu),
-	W(Yu),
-	W(Ld)
+}, Wd = B(nd, Cd(Ud)), Gd = Ku(rd, Sd(Ud)), Kd = V([
+	W(Vd),
+	W(Td),
+	W(nd),
+	W(nd),
+	W(Wd)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), Bd = R([
-	G(Fd),
-	G(yd),
-	G(Xu),
-	G(Xu),
-	G(Rd)
+]), qd = R([
+	G(Hd),
+	G(Ed),
+	G(rd),
+	G(rd),
+	G(Gd)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), Vd = V([Ld, H], (e) => [e.credentialType, e.identity]), Hd = V([Ld, W(H)], (e) => [e.credentialType, e.certificates]), Ud = V([Ld, H], (e) => [e.credentialType, e.data]), Wd = (e) => {
+})), Jd = V([Wd, H], (e) => [e.credentialType, e.identity]), Yd = V([Wd, W(H)], (e) => [e.credentialType, e.certificates]), Xd = V([Wd, H], (e) => [e.credentialType, e.data]), Zd = (e) => {
 	switch (e.credentialType) {
-		case "basic": return Vd(e);
-		case "x509": return Hd(e);
-		default: return Ud(e);
+		case "basic": return Jd(e);
+		case "x509": return Yd(e);
+		default: return Xd(e);
 	}
-}, Gd = L(U, (e) => ({
+}, Qd = L(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), Kd = L(G(U), (e) => ({
+})), $d = L(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), qd = Bu(Rd, (e) => {
+})), ef = qu(Gd, (e) => {
 	switch (e) {
-		case "basic": return Gd;
-		case "x509": return Kd;
+		case "basic": return Qd;
+		case "x509": return $d;
 	}
-}), Jd = {
+}), tf = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, Yd = B(qu, (e) => Jd[e]), Xd = zu(Ju, pd(Jd)), Zd = V([$u, $u], (e) => [e.notBefore, e.notAfter]), Qd = R([ed, ed], (e, t) => ({
+}, nf = B(ed, (e) => tf[e]), rf = Ku(td, bd(tf)), af = V([od, od], (e) => [e.notBefore, e.notAfter]), of = R([sd, sd], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), $d = {
+})), sf = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, ef = V([
+}, cf = V([
 	H,
 	H,
-	Wd,
-	zd
+	Zd,
+	Kd
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), tf = R([
+]), lf = R([
 	U,
 	U,
-	qd,
-	Bd
+	ef,
+	qd
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), nf = V([
-	Yd,
-	Zd,
-	W(Ed)
+})), uf = V([
+	nf,
+	af,
+	W(Nd)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), rf = V([Yd, W(Ed)], (e) => [e.leafNodeSource, e.extensions]), af = V([
-	Yd,
+]), df = V([nf, W(Nd)], (e) => [e.leafNodeSource, e.extensions]), ff = V([
+	nf,
 	H,
-	W(Ed)
+	W(Nd)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), of = (e) => {
-	switch (e.leafNodeSource) {
-		case "key_package": return nf(e);
-		case "update": return rf(e);
-		case "commit": return af(e);
-	}
-}, sf = R([Qd, G(Dd)], (e, t) => ({
-	leafNodeSource: "key_package",
-	lifetime: e,
-	extensions: t
-})), cf = L(G(Dd), (e) => ({
-	leafNodeSource: "update",
-	extensions: e
-})), lf = R([U, G(Dd)], (e, t) => ({
-	leafNodeSource: "commit",
-	parentHash: e,
-	extensions: t
-})), uf = Bu(Xd, (e) => {
-	switch (e) {
-		case "key_package": return sf;
-		case "update": return cf;
-		case "commit": return lf;
-	}
-}), df = V([
-	rf,
-	H,
-	Zu
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), ff = V([
-	af,
-	H,
-	Zu
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
 ]), pf = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return nf(e);
+		case "key_package": return uf(e);
 		case "update": return df(e);
 		case "commit": return ff(e);
 	}
-}, mf = R([
-	cf,
+}, mf = R([of, G(Pd)], (e, t) => ({
+	leafNodeSource: "key_package",
+	lifetime: e,
+	extensions: t
+})), hf = L(G(Pd), (e) => ({
+	leafNodeSource: "update",
+	extensions: e
+})), gf = R([U, G(Pd)], (e, t) => ({
+	leafNodeSource: "commit",
+	parentHash: e,
+	extensions: t
+})), _f = qu(rf, (e) => {
+	switch (e) {
+		case "key_package": return mf;
+		case "update": return hf;
+		case "commit": return gf;
+	}
+}), vf = V([
+	df,
+	H,
+	id
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), yf = V([
+	ff,
+	H,
+	id
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), bf = (e) => {
+	switch (e.leafNodeSource) {
+		case "key_package": return uf(e);
+		case "update": return vf(e);
+		case "commit": return yf(e);
+	}
+}, xf = R([
+	hf,
 	U,
-	Qu
+	ad
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), hf = R([
-	lf,
+})), Sf = R([
+	gf,
 	U,
-	Qu
+	ad
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-Bu(Xd, (e) => {
+qu(rf, (e) => {
 	switch (e) {
-		case "key_package": return sf;
-		case "update": return mf;
-		case "commit": return hf;
+		case "key_package": return mf;
+		case "update": return xf;
+		case "commit": return Sf;
 	}
 });
-var gf = V([ef, pf], (e) => [e, e]), _f = V([
-	ef,
-	of,
+var Cf = V([cf, bf], (e) => [e, e]), wf = V([
+	cf,
+	pf,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), vf = R([
-	tf,
-	uf,
+]), Tf = R([
+	lf,
+	_f,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), yf = zu(vf, (e) => e.leafNodeSource === "key_package" ? e : void 0), bf = zu(vf, (e) => e.leafNodeSource === "commit" ? e : void 0), xf = zu(vf, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Sf(e, t, n) {
+})), Ef = Ku(Tf, (e) => e.leafNodeSource === "key_package" ? e : void 0), Df = Ku(Tf, (e) => e.leafNodeSource === "commit" ? e : void 0), Of = Ku(Tf, (e) => e.leafNodeSource === "update" ? e : void 0);
+function kf(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -7247,66 +7281,66 @@ function Sf(e, t, n) {
 		};
 	}
 }
-async function Cf(e, t, n) {
+async function Af(e, t, n) {
 	return {
 		...e,
-		signature: await jd(t, "LeafNodeTBS", z(gf)(e), n)
+		signature: await Rd(t, "LeafNodeTBS", z(Cf)(e), n)
 	};
 }
-async function wf(e, t, n) {
+async function jf(e, t, n) {
 	return {
 		...e,
-		signature: await jd(t, "LeafNodeTBS", z(gf)(e), n)
+		signature: await Rd(t, "LeafNodeTBS", z(Cf)(e), n)
 	};
 }
-function Tf(e, t, n, r) {
-	return Md(e.signaturePublicKey, "LeafNodeTBS", z(gf)(Sf(e, t, n)), e.signature, r);
+function Mf(e, t, n, r) {
+	return zd(e.signaturePublicKey, "LeafNodeTBS", z(Cf)(kf(e, t, n)), e.signature, r);
 }
-function Ef(e, t) {
-	return Md(e.signaturePublicKey, "LeafNodeTBS", z(gf)(e), e.signature, t);
+function Nf(e, t) {
+	return zd(e.signaturePublicKey, "LeafNodeTBS", z(Cf)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Df = V([
-	Pd,
-	vd,
+var Pf = V([
+	Vd,
+	Td,
 	H,
-	_f,
-	W(Ed)
+	wf,
+	W(Nd)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Of = R([
-	Fd,
-	yd,
+]), Ff = R([
+	Hd,
+	Ed,
 	U,
-	yf,
-	G(Dd)
+	Ef,
+	G(Pd)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), kf = V([Df, H], (e) => [e, e.signature]), Af = R([Of, U], (e, t) => ({
+})), If = V([Pf, H], (e) => [e, e.signature]), Lf = R([Ff, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function jf(e, t, n) {
+async function Rf(e, t, n) {
 	return {
 		...e,
-		signature: await jd(t, "KeyPackageTBS", z(Df)(e), n)
+		signature: await Rd(t, "KeyPackageTBS", z(Pf)(e), n)
 	};
 }
-async function Mf(e, t) {
-	return Md(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(Df)(e), e.signature, t);
+async function zf(e, t) {
+	return zd(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(Pf)(e), e.signature, t);
 }
-function Nf(e, t) {
-	return ld("MLS 1.0 KeyPackage Reference", z(kf)(e), t);
+function Bf(e, t) {
+	return gd("MLS 1.0 KeyPackage Reference", z(If)(e), t);
 }
-async function Pf(e, t, n, r, i, a, o) {
+async function Vf(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -7321,20 +7355,20 @@ async function Pf(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await jf({
+		publicPackage: await Rf({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await wf(u, i.signKey, a.signature),
+			leafNode: await jf(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function Ff(e, t, n, r, i) {
-	return i.expand(e, z(Gu([
-		Yu,
+function Hf(e, t, n, r, i) {
+	return i.expand(e, z(Qu([
+		nd,
 		H,
 		H
 	]))([
@@ -7344,72 +7378,72 @@ function Ff(e, t, n, r, i) {
 	]), r);
 }
 async function K(e, t, n) {
-	return Ff(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return Hf(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var If = {
+var Uf = {
 	external: 1,
 	resumption: 2
-}, Lf = B(qu, (e) => If[e]), Rf = zu(Ju, pd(If)), zf = {
+}, Wf = B(ed, (e) => Uf[e]), Gf = Ku(td, bd(Uf)), Kf = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, Bf = B(qu, (e) => zf[e]), Vf = zu(Ju, pd(zf)), Hf = V([Lf, H], (e) => [e.psktype, e.pskId]), Uf = V([
-	Lf,
-	Bf,
+}, qf = B(ed, (e) => Kf[e]), Jf = Ku(td, bd(Kf)), Yf = V([Wf, H], (e) => [e.psktype, e.pskId]), Xf = V([
+	Wf,
+	qf,
 	H,
-	$u
+	od
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), Wf = R([
-	Vf,
+]), Zf = R([
+	Jf,
 	U,
-	ed
+	sd
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), Gf = (e) => {
+})), Qf = (e) => {
 	switch (e.psktype) {
-		case "external": return Hf(e);
-		case "resumption": return Uf(e);
+		case "external": return Yf(e);
+		case "resumption": return Xf(e);
 	}
-}, Kf = Bu(Rf, (e) => {
+}, $f = qu(Gf, (e) => {
 	switch (e) {
 		case "external": return L(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return L(Wf, (t) => ({
+		case "resumption": return L(Zf, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), qf = V([Gf, H], (e) => [e, e.pskNonce]), Jf = R([Kf, U], (e, t) => ({
+}), ep = V([Qf, H], (e) => [e, e.pskNonce]), tp = R([$f, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), Yf = V([
-	qf,
-	Yu,
-	Yu
+})), np = V([
+	ep,
+	nd,
+	nd
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function Xf(e, t, n, r, i, a) {
+async function rp(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await Ff(await a.kdf.extract(o, n), "derived psk", z(Yf)({
+	return a.kdf.extract(await Hf(await a.kdf.extract(o, n), "derived psk", z(np)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var Zf = {
+var ip = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -7417,86 +7451,86 @@ var Zf = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, Qf = B(Yu, (e) => Zf[e]), $f = zu(Xu, pd(Zf)), ep = B(kf, (e) => e.keyPackage), tp = L(Af, (e) => ({ keyPackage: e })), np = B(_f, (e) => e.leafNode), rp = L(xf, (e) => ({ leafNode: e })), ip = B(Zu, (e) => e.removed), ap = L(Qu, (e) => ({ removed: e })), op = B(qf, (e) => e.preSharedKeyId), sp = L(Jf, (e) => ({ preSharedKeyId: e })), cp = V([
+}, ap = B(nd, (e) => ip[e]), op = Ku(rd, bd(ip)), sp = B(If, (e) => e.keyPackage), cp = L(Lf, (e) => ({ keyPackage: e })), lp = B(wf, (e) => e.leafNode), up = L(Of, (e) => ({ leafNode: e })), dp = B(id, (e) => e.removed), fp = L(ad, (e) => ({ removed: e })), pp = B(ep, (e) => e.preSharedKeyId), mp = L(tp, (e) => ({ preSharedKeyId: e })), hp = V([
 	H,
-	Pd,
-	vd,
-	W(Ed)
+	Vd,
+	Td,
+	W(Nd)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), lp = R([
+]), gp = R([
 	U,
-	Fd,
-	yd,
-	G(Dd)
+	Hd,
+	Ed,
+	G(Pd)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), up = B(H, (e) => e.kemOutput), dp = L(U, (e) => ({ kemOutput: e })), fp = B(W(Ed), (e) => e.extensions), pp = L(G(Dd), (e) => ({ extensions: e })), mp = V([Qf, ep], (e) => [e.proposalType, e.add]), hp = V([Qf, np], (e) => [e.proposalType, e.update]), gp = V([Qf, ip], (e) => [e.proposalType, e.remove]), _p = V([Qf, op], (e) => [e.proposalType, e.psk]), vp = V([Qf, cp], (e) => [e.proposalType, e.reinit]), yp = V([Qf, up], (e) => [e.proposalType, e.externalInit]), bp = V([Qf, fp], (e) => [e.proposalType, e.groupContextExtensions]), xp = V([Yu, H], (e) => [e.proposalType, e.proposalData]), Sp = (e) => {
+})), _p = B(H, (e) => e.kemOutput), vp = L(U, (e) => ({ kemOutput: e })), yp = B(W(Nd), (e) => e.extensions), bp = L(G(Pd), (e) => ({ extensions: e })), xp = V([ap, sp], (e) => [e.proposalType, e.add]), Sp = V([ap, lp], (e) => [e.proposalType, e.update]), Cp = V([ap, dp], (e) => [e.proposalType, e.remove]), wp = V([ap, pp], (e) => [e.proposalType, e.psk]), Tp = V([ap, hp], (e) => [e.proposalType, e.reinit]), Ep = V([ap, _p], (e) => [e.proposalType, e.externalInit]), Dp = V([ap, yp], (e) => [e.proposalType, e.groupContextExtensions]), Op = V([nd, H], (e) => [e.proposalType, e.proposalData]), kp = (e) => {
 	switch (e.proposalType) {
-		case "add": return mp(e);
-		case "update": return hp(e);
-		case "remove": return gp(e);
-		case "psk": return _p(e);
-		case "reinit": return vp(e);
-		case "external_init": return yp(e);
-		case "group_context_extensions": return bp(e);
-		default: return xp(e);
+		case "add": return xp(e);
+		case "update": return Sp(e);
+		case "remove": return Cp(e);
+		case "psk": return wp(e);
+		case "reinit": return Tp(e);
+		case "external_init": return Ep(e);
+		case "group_context_extensions": return Dp(e);
+		default: return Op(e);
 	}
-}, Cp = L(tp, (e) => ({
+}, Ap = L(cp, (e) => ({
 	proposalType: "add",
 	add: e
-})), wp = L(rp, (e) => ({
+})), jp = L(up, (e) => ({
 	proposalType: "update",
 	update: e
-})), Tp = L(ap, (e) => ({
+})), Mp = L(fp, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Ep = L(sp, (e) => ({
+})), Np = L(mp, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Dp = L(lp, (e) => ({
+})), Pp = L(gp, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), Op = L(dp, (e) => ({
+})), Fp = L(vp, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), kp = L(pp, (e) => ({
+})), Ip = L(bp, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function Ap(e) {
+function Lp(e) {
 	return L(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var jp = Vu(Bu($f, (e) => {
+var Rp = Ju(qu(op, (e) => {
 	switch (e) {
-		case "add": return Cp;
-		case "update": return wp;
-		case "remove": return Tp;
-		case "psk": return Ep;
-		case "reinit": return Dp;
-		case "external_init": return Op;
-		case "group_context_extensions": return kp;
+		case "add": return Ap;
+		case "update": return jp;
+		case "remove": return Mp;
+		case "psk": return Np;
+		case "reinit": return Pp;
+		case "external_init": return Fp;
+		case "group_context_extensions": return Ip;
 	}
-}), Bu(Xu, (e) => Ap(e))), Mp = {
+}), qu(rd, (e) => Lp(e))), zp = {
 	proposal: 1,
 	reference: 2
-}, Np = B(qu, (e) => Mp[e]), Pp = zu(Ju, pd(Mp)), Fp = V([Np, Sp], (e) => [e.proposalOrRefType, e.proposal]), Ip = V([Np, H], (e) => [e.proposalOrRefType, e.reference]), Lp = (e) => {
+}, Bp = B(ed, (e) => zp[e]), Vp = Ku(td, bd(zp)), Hp = V([Bp, kp], (e) => [e.proposalOrRefType, e.proposal]), Up = V([Bp, H], (e) => [e.proposalOrRefType, e.reference]), Wp = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return Fp(e);
-		case "reference": return Ip(e);
+		case "proposal": return Hp(e);
+		case "reference": return Up(e);
 	}
-}, Rp = Bu(Pp, (e) => {
+}, Gp = qu(Vp, (e) => {
 	switch (e) {
-		case "proposal": return L(jp, (t) => ({
+		case "proposal": return L(Rp, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -7507,21 +7541,21 @@ var jp = Vu(Bu($f, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function zp(e, t, n, r, i) {
-	return i.seal(e, r, z(Gu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function Kp(e, t, n, r, i) {
+	return i.seal(e, r, z(Qu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function Bp(e, t, n, r, i, a) {
-	return a.open(e, r, i, z(Gu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function qp(e, t, n, r, i, a) {
+	return a.open(e, r, i, z(Qu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var Vp = V([
-	Pd,
-	vd,
+var Jp = V([
+	Vd,
+	Td,
 	H,
-	$u,
+	od,
 	H,
 	H,
-	W(Ed)
+	W(Nd)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -7530,14 +7564,14 @@ var Vp = V([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), Hp = R([
-	Fd,
-	yd,
+]), Yp = R([
+	Hd,
+	Ed,
 	U,
-	ed,
+	sd,
 	U,
 	U,
-	G(Dd)
+	G(Pd)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -7547,29 +7581,29 @@ var Vp = V([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function Up(e, t, n, r) {
+async function Xp(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return Ff(await n.extract(t, i), "epoch", z(Vp)(e), n.size, n);
+	return Hf(await n.extract(t, i), "epoch", z(Jp)(e), n.size, n);
 }
-async function Wp(e, t, n, r) {
-	return Ff(await r.extract(t, n), "joiner", z(Vp)(e), r.size, r);
+async function Zp(e, t, n, r) {
+	return Hf(await r.extract(t, n), "joiner", z(Jp)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var Gp = {
+var Qp = {
 	leaf: 1,
 	parent: 2
-}, Kp = B(qu, (e) => Gp[e]), qp = zu(Ju, pd(Gp)), Jp = V([
+}, $p = B(ed, (e) => Qp[e]), em = Ku(td, bd(Qp)), tm = V([
 	H,
 	H,
-	W(Zu)
+	W(id)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), Yp = R([
+]), nm = R([
 	U,
 	U,
-	G(Qu)
+	G(ad)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -7582,119 +7616,119 @@ function q(e) {
 function J(e) {
 	return e;
 }
-function Xp(e) {
+function rm(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function Zp(e) {
+function im(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function Qp(e) {
+function am(e) {
 	return e % 2 == 0;
 }
 function Y(e) {
 	return q(e * 2);
 }
-function $p(e) {
+function om(e) {
 	return J(e / 2);
 }
 function X(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function em(e) {
+function sm(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function tm(e) {
-	return q((1 << Xp(e)) - 1);
+function cm(e) {
+	return q((1 << rm(e)) - 1);
 }
-function nm(e) {
-	return tm(em(e));
+function lm(e) {
+	return cm(sm(e));
 }
-function rm(e) {
-	let t = Zp(e);
-	if (t === 0) throw new P("leaf node has no children");
+function um(e) {
+	let t = im(e);
+	if (t === 0) throw new N("leaf node has no children");
 	return q(e ^ 1 << t - 1);
 }
-function im(e) {
-	let t = Zp(e);
-	if (t === 0) throw new P("leaf node has no children");
+function dm(e) {
+	let t = im(e);
+	if (t === 0) throw new N("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
-function am(e, t) {
-	if (e === nm(t)) throw new P("root node has no parent");
-	let n = Zp(e), r = e >> n + 1 & 1;
+function fm(e, t) {
+	if (e === lm(t)) throw new N("root node has no parent");
+	let n = im(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
-function om(e, t) {
-	let n = am(e, t);
-	return e < n ? im(n) : rm(n);
+function pm(e, t) {
+	let n = fm(e, t);
+	return e < n ? dm(n) : um(n);
 }
-function sm(e, t) {
-	let n = nm(t);
+function mm(e, t) {
+	let n = lm(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = am(e, t), r.push(e);
+	for (; e !== n;) e = fm(e, t), r.push(e);
 	return r;
 }
-function cm(e, t) {
-	if (e === nm(t)) return [];
-	let n = sm(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => om(e, t));
+function hm(e, t) {
+	if (e === lm(t)) return [];
+	let n = mm(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => pm(e, t));
 }
-function lm(e, t, n) {
-	return sm(e, X(n)).includes(t);
+function gm(e, t, n) {
+	return mm(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var um = (e) => {
+var _m = (e) => {
 	switch (e.nodeType) {
-		case "parent": return V([Kp, Jp], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return V([Kp, _f], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return V([$p, tm], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return V([$p, wf], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, dm = Bu(qp, (e) => {
+}, vm = qu(em, (e) => {
 	switch (e) {
-		case "parent": return L(Yp, (t) => ({
+		case "parent": return L(nm, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return L(vf, (t) => ({
+		case "leaf": return L(Tf, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function fm(e) {
+function ym(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function pm(e) {
-	if (e[e.length - 1] === void 0) throw new P("The last node in the ratchet tree must be non-blank.");
-	let t = mm(e.length), n = e.slice();
+function bm(e) {
+	if (e[e.length - 1] === void 0) throw new N("The last node in the ratchet tree must be non-blank.");
+	let t = xm(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function mm(e) {
+function xm(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function hm(e) {
+function Sm(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var gm = B(W(dd(um)), hm), _m = L(G(fd(dm)), pm);
-function vm(e) {
-	let t = e.findIndex((e, t) => e === void 0 && Qp(q(t)));
+var Cm = B(W(vd(_m)), Sm), wm = L(G(yd(vm)), bm);
+function Tm(e) {
+	let t = e.findIndex((e, t) => e === void 0 && am(q(t)));
 	if (!(t < 0)) return q(t);
 }
-function ym(e, t) {
+function Em(e, t) {
 	let n = q(e.length + 1);
 	return [[
 		...e,
@@ -7706,10 +7740,10 @@ function ym(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function bm(e, t) {
-	let n = vm(e);
-	if (n === void 0) return ym(e, t);
-	let r = $p(n), i = sm(n, X(e.length)), a = e.slice();
+function Dm(e, t) {
+	let n = Tm(e);
+	if (n === void 0) return Em(e, t);
+	let r = om(n), i = mm(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -7728,53 +7762,53 @@ function bm(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function xm(e, t, n) {
-	let r = Y(n), i = sm(r, X(e.length)), a = e.slice();
+function Om(e, t, n) {
+	let r = Y(n), i = mm(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function Sm(e, t) {
-	let n = Y(t), r = sm(n, X(e.length)), i = e.slice();
+function km(e, t) {
+	let n = Y(t), r = mm(n, X(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Cm(i);
+	return i[n] = void 0, Am(i);
 }
-function Cm(e) {
-	return pm(hm(e));
+function Am(e) {
+	return bm(Sm(e));
 }
-function wm(e, t) {
+function jm(e, t) {
 	let n = e[t];
 	if (n === void 0) {
-		if (Qp(t)) return [];
-		let n = rm(t), r = im(t), i = wm(e, n), a = wm(e, r);
+		if (am(t)) return [];
+		let n = um(t), r = dm(t), i = jm(e, n), a = jm(e, r);
 		return [...i, ...a];
 	}
-	return Qp(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+	return am(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
 }
-function Tm(e, t) {
-	let n = Y(e), r = $p(q(t.length)), i = cm(n, r);
-	return sm(n, r).filter((e, n) => wm(t, i[n]).length !== 0);
+function Mm(e, t) {
+	let n = Y(e), r = om(q(t.length)), i = hm(n, r);
+	return mm(n, r).filter((e, n) => jm(t, i[n]).length !== 0);
 }
-function Em(e, t) {
-	let n = Y(e), r = X(t.length), i = cm(n, r);
-	return sm(n, r).reduce((e, n, r) => {
-		let a = wm(t, i[r]);
+function Nm(e, t) {
+	let n = Y(e), r = X(t.length), i = hm(n, r);
+	return mm(n, r).reduce((e, n, r) => {
+		let a = jm(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function Dm(e, t) {
+function Pm(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = q(t);
-		Qp(e) && r($p(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		am(e) && r(om(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -7782,54 +7816,54 @@ function Dm(e, t) {
 			}
 		});
 	}
-	return Cm(n);
+	return Am(n);
 }
-function Om(e, t, n) {
-	let r = nm(X(e.length)), i = Y(t);
+function Fm(e, t, n) {
+	let r = lm(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = am(i, X(e.length));
+		i = fm(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new P("Expected parent node");
+			if (t.nodeType === "leaf") throw new N("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
 	}
 }
-function km(e, t) {
-	return Om(e, $p(t), (e, t) => e)?.[0] ?? nm(X(e.length));
+function Im(e, t) {
+	return Fm(e, om(t), (e, t) => e)?.[0] ?? lm(X(e.length));
 }
-function Am(e, t) {
+function Lm(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (Qp(q(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new P("Found parent node in leaf node position");
-			return Cd(z(_f)(e.leaf), z(_f)(t));
+		if (am(q(n)) && e !== void 0) {
+			if (e.nodeType === "parent") throw new N("Found parent node in leaf node position");
+			return Ad(z(wf)(e.leaf), z(wf)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : $p(q(n));
+	return n === -1 ? void 0 : om(q(n));
 }
-function jm(e, t) {
+function Rm(e, t) {
 	let n = e[Y(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new N("Unable to find leafnode for leafIndex");
+	if (n === void 0 || n.nodeType === "parent") throw new M("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var Mm = V([
-	Kp,
-	Zu,
-	dd(_f)
+var zm = V([
+	$p,
+	id,
+	vd(wf)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), Nm = R([Qu, fd(vf)], (e, t) => ({
+]), Bm = R([ad, yd(Tf)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), Pm = V([
-	Kp,
-	dd(Jp),
+})), Vm = V([
+	$p,
+	vd(tm),
 	H,
 	H
 ], (e) => [
@@ -7837,8 +7871,8 @@ var Mm = V([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), Fm = R([
-	fd(Yp),
+]), Hm = R([
+	yd(nm),
 	U,
 	U
 ], (e, t, n) => ({
@@ -7847,40 +7881,40 @@ var Mm = V([
 	leftHash: t,
 	rightHash: n
 }));
-Bu(qp, (e) => {
+qu(em, (e) => {
 	switch (e) {
-		case "leaf": return Nm;
-		case "parent": return Fm;
+		case "leaf": return Bm;
+		case "parent": return Hm;
 	}
 });
-async function Im(e, t) {
-	return zm(e, tm(e.length), t);
+async function Um(e, t) {
+	return Km(e, cm(e.length), t);
 }
-var Lm = [];
-async function Rm(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = Lm[e];
+var Wm = [];
+async function Gm(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = Wm[e];
 	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
 	let o = await r.digest(z(t)(n));
-	return Lm[e] = {
+	return Wm[e] = {
 		inputs: i,
 		hash: o
 	}, o;
 }
-async function zm(e, t, n) {
-	if (Qp(t)) {
+async function Km(e, t, n) {
+	if (am(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new P("Somehow found parent node in leaf position");
-		return await Rm(t, Mm, {
+		if (r?.nodeType === "parent") throw new N("Somehow found parent node in leaf position");
+		return await Gm(t, zm, {
 			nodeType: "leaf",
-			leafIndex: $p(t),
+			leafIndex: om(t),
 			leafNode: r?.leaf
 		}, n);
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new P("Somehow found leaf node in parent position");
-		let i = await zm(e, rm(t), n), a = await zm(e, im(t), n);
-		return await Rm(t, Pm, {
+		if (r?.nodeType === "leaf") throw new N("Somehow found leaf node in parent position");
+		let i = await Km(e, um(t), n), a = await Km(e, dm(t), n);
+		return await Gm(t, Vm, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
@@ -7889,7 +7923,7 @@ async function zm(e, t, n) {
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var Bm = V([
+var qm = V([
 	H,
 	H,
 	H
@@ -7898,26 +7932,26 @@ var Bm = V([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function Vm(e, t) {
+function Jm(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function Hm(e, t) {
+async function Ym(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || Vm(n, await Um(e, t));
+	return n.length === 0 || Jm(n, await Xm(e, t));
 }
-function Um(e, t) {
+function Xm(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = q(i);
-		if (!Qp(a) || r === void 0 || Wm(r) === void 0) return n;
-		let o = { ...await n }, s = nm(X(e.length));
+		if (!am(a) || r === void 0 || Zm(r) === void 0) return n;
+		let o = { ...await n }, s = lm(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await Gm(e, a, t);
-			if (i === void 0) throw new P("Reached root before completing parent hash coeverage");
-			let s = Wm(n);
-			if (s !== void 0 && Cd(r, s)) {
+			let [r, i] = await Qm(e, a, t);
+			if (i === void 0) throw new N("Reached root before completing parent hash coeverage");
+			let s = Zm(n);
+			if (s !== void 0 && Ad(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -7929,41 +7963,41 @@ function Um(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function Wm(e) {
+function Zm(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function Gm(e, t, n) {
-	let r = nm(X(e.length));
+async function Qm(e, t, n) {
+	let r = lm(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = km(e, t), a = e[i];
+	let i = Im(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? im(i) : rm(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new P("Expected non-blank parent Node");
-	let s = await zm(a.parent.unmergedLeaves.length === 0 ? e : Dm(e, a.parent.unmergedLeaves), o, n), c = {
+	let o = t < i ? dm(i) : um(i);
+	if (a === void 0 || a.nodeType === "leaf") throw new N("Expected non-blank parent Node");
+	let s = await Km(a.parent.unmergedLeaves.length === 0 ? e : Pm(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(z(Bm)(c)), i];
+	return [await n.digest(z(qm)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var Km = V([H, H], (e) => [e.kemOutput, e.ciphertext]), qm = R([U, U], (e, t) => ({
+var $m = V([H, H], (e) => [e.kemOutput, e.ciphertext]), eh = R([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), Jm = V([H, W(Km)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Ym = R([U, G(qm)], (e, t) => ({
+})), th = V([H, W($m)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), nh = R([U, G(eh)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), Xm = V([_f, W(Jm)], (e) => [e.leafNode, e.nodes]), Zm = R([bf, G(Ym)], (e, t) => ({
+})), rh = V([wf, W(th)], (e) => [e.leafNode, e.nodes]), ih = R([Df, G(nh)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function Qm(e, t, n, r, i, a = []) {
+async function ah(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new P("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Em(t, e), d = e.slice();
-	nh(d, t);
-	let [f, p] = await th(u, s, t, d, i, new Set(a)), m = await eh(u, p, i), h = await Gm(m, Y(t), i.hash), g = await Cf({
+	if (o === void 0 || o.nodeType === "parent") throw new N("Expected non-blank leaf node");
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Nm(t, e), d = e.slice();
+	lh(d, t);
+	let [f, p] = await ch(u, s, t, d, i, new Set(a)), m = await sh(u, p, i), h = await Qm(m, Y(t), i.hash), g = await Af({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -7978,7 +8012,7 @@ async function Qm(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await Im(m, i.hash), ee = {
+	let _ = await Um(m, i.hash), ee = {
 		...n,
 		treeHash: _,
 		epoch: n.epoch + 1n
@@ -7987,17 +8021,17 @@ async function Qm(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(te.map($m(e, m, ee, i)))
+			nodes: await Promise.all(te.map(oh(e, m, ee, i)))
 		},
 		te,
 		l.privateKey
 	];
 }
-function $m(e, t, n, r) {
+function oh(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: fm(t[i.nodeIndex]),
+		hpkePublicKey: ym(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await zp(await r.hpke.importPublicKey(fm(e[t])), "UpdatePathNode", z(Vp)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await Kp(await r.hpke.importPublicKey(ym(e[t])), "UpdatePathNode", z(Jp)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -8005,10 +8039,10 @@ function $m(e, t, n, r) {
 		}))
 	});
 }
-async function eh(e, t, n) {
+async function sh(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await Gm(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new P("Expected non-blank parent node");
+		let { nodeIndex: i } = e[r], a = await Qm(t, i, n.hash), o = t[i];
+		if (o === void 0 || o.nodeType === "leaf") throw new N("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -8019,7 +8053,7 @@ async function eh(e, t, n) {
 	}
 	return t;
 }
-async function th(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function ch(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -8040,27 +8074,27 @@ async function th(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function nh(e, t) {
-	for (let n of sm(Y(t), X(e.length))) e[n] = void 0;
+function lh(e, t) {
+	for (let n of mm(Y(t), X(e.length))) e[n] = void 0;
 }
-async function rh(e, t, n, r, i = !1) {
+async function uh(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new P("Leaf node not defined or is parent");
-		if (Cd(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new N("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (r === void 0 || r.nodeType === "parent") throw new N("Leaf node not defined or is parent");
+		if (Ad(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new M("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && Cd(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new N("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && Ad(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new M("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = Tm(t, e).reverse();
-	nh(a, t);
+	let o = Mm(t, e).reverse();
+	lh(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new N("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new M("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await Gm(a, t, r);
+		let n = await Qm(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -8070,56 +8104,56 @@ async function rh(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!Cd((await Gm(a, Y(t), r))[0], n.leafNode.parentHash)) throw new N("Parent hash did not match the UpdatePath");
+	if (!Ad((await Qm(a, Y(t), r))[0], n.leafNode.parentHash)) throw new M("Parent hash did not match the UpdatePath");
 	return a;
 }
-function ih(e, t, n) {
-	let r = Em(n, e);
-	for (let { nodeIndex: n } of r) if (lm(Y(t), n, e.length)) return n;
-	throw new N("Could not find common ancestor");
+function dh(e, t, n) {
+	let r = Nm(n, e);
+	for (let { nodeIndex: n } of r) if (gm(Y(t), n, e.length)) return n;
+	throw new M("Could not find common ancestor");
 }
-function ah(e, t, n, r) {
-	let i = Em(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (lm(Y(t), a, e.length)) return {
+function fh(e, t, n, r) {
+	let i = Nm(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (gm(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new N("Could not find common ancestor");
+	throw new M("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var oh = V([W(Lp), dd(Xm)], (e) => [e.proposals, e.path]), sh = R([G(Rp), fd(Zm)], (e, t) => ({
+var ph = V([W(Wp), vd(rh)], (e) => [e.proposals, e.path]), mh = R([G(Gp), yd(ih)], (e, t) => ({
 	proposals: e,
 	path: t
-})), ch = {
+})), hh = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, lh = B(qu, (e) => ch[e]), uh = zu(Ju, pd(ch)), dh = {
+}, gh = B(ed, (e) => hh[e]), _h = Ku(td, bd(hh)), vh = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, fh = (e) => B(Yu, (e) => dh[e])(e), ph = zu(Xu, pd(dh)), mh = {
+}, yh = (e) => B(nd, (e) => vh[e])(e), bh = Ku(rd, bd(vh)), xh = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, hh = B(qu, (e) => mh[e]), gh = zu(Ju, pd(mh)), _h = (e) => {
+}, Sh = B(ed, (e) => xh[e]), Ch = Ku(td, bd(xh)), wh = (e) => {
 	switch (e.senderType) {
-		case "member": return V([hh, Zu], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return V([hh, Zu], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return V([Sh, id], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return V([Sh, id], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return hh(e.senderType);
+		case "new_member_commit": return Sh(e.senderType);
 	}
-}, vh = Bu(gh, (e) => {
+}, Th = qu(Ch, (e) => {
 	switch (e) {
-		case "member": return L(Qu, (t) => ({
+		case "member": return L(ad, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return L(Qu, (t) => ({
+		case "external": return L(ad, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -8127,32 +8161,32 @@ var oh = V([W(Lp), dd(Xm)], (e) => [e.proposals, e.path]), sh = R([G(Rp), fd(Zm)
 		case "new_member_commit": return L(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function yh(e) {
+function Eh(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var bh = V([lh, H], (e) => [e.contentType, e.applicationData]), xh = V([lh, Sp], (e) => [e.contentType, e.proposal]), Sh = V([lh, oh], (e) => [e.contentType, e.commit]), Ch = (e) => {
+var Dh = V([gh, H], (e) => [e.contentType, e.applicationData]), Oh = V([gh, kp], (e) => [e.contentType, e.proposal]), kh = V([gh, ph], (e) => [e.contentType, e.commit]), Ah = (e) => {
 	switch (e.contentType) {
-		case "application": return bh(e);
-		case "proposal": return xh(e);
-		case "commit": return Sh(e);
+		case "application": return Dh(e);
+		case "proposal": return Oh(e);
+		case "commit": return kh(e);
 	}
-}, wh = L(U, (e) => ({
+}, jh = L(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), Th = L(jp, (e) => ({
+})), Mh = L(Rp, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), Eh = L(sh, (e) => ({
+})), Nh = L(mh, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Dh = Bu(uh, (e) => {
+})), Ph = qu(_h, (e) => {
 	switch (e) {
-		case "application": return wh;
-		case "proposal": return Th;
-		case "commit": return Eh;
+		case "application": return jh;
+		case "proposal": return Mh;
+		case "commit": return Nh;
 	}
 });
-function Oh(e, t, n) {
+function Fh(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -8161,40 +8195,40 @@ function Oh(e, t, n) {
 		context: n
 	};
 }
-var kh = V([
+var Ih = V([
 	H,
-	$u,
-	_h,
+	od,
+	wh,
 	H,
-	Ch
+	Ah
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), Ah = R([
+]), Lh = R([
 	U,
-	ed,
-	vh,
+	sd,
+	Th,
 	U,
-	Dh
+	Ph
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), jh = V([
-	Pd,
-	fh,
-	kh,
+})), Rh = V([
+	Vd,
+	yh,
+	Ih,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return Vp(e.context);
+			case "new_member_commit": return Jp(e.context);
 			case "external":
-			case "new_member_proposal": return Ku;
+			case "new_member_proposal": return $u;
 		}
 	}
 ], (e) => [
@@ -8202,19 +8236,19 @@ var kh = V([
 	e.wireformat,
 	e.content,
 	e
-]), Mh = (e) => {
+]), zh = (e) => {
 	switch (e.contentType) {
-		case "commit": return Nh(e);
+		case "commit": return Bh(e);
 		case "application":
-		case "proposal": return Ku;
+		case "proposal": return $u;
 	}
-}, Nh = B(H, (e) => e.confirmationTag), Ph = V([H, Mh], (e) => [e.signature, e]), Fh = L(U, (e) => ({
+}, Bh = B(H, (e) => e.confirmationTag), Vh = V([H, zh], (e) => [e.signature, e]), Hh = L(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function Ih(e) {
+function Uh(e) {
 	switch (e) {
-		case "commit": return R([U, Fh], (e, t) => ({
+		case "commit": return R([U, Hh], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -8225,19 +8259,19 @@ function Ih(e) {
 		}));
 	}
 }
-async function Lh(e, t, n, r, i, a) {
-	return Md(e, "FramedContentTBS", z(jh)(Oh(n, t, i)), r.signature, a);
+async function Wh(e, t, n, r, i, a) {
+	return zd(e, "FramedContentTBS", z(Rh)(Fh(n, t, i)), r.signature, a);
 }
-function Rh(e, t, n) {
-	return jd(e, "FramedContentTBS", z(jh)(t), n);
+function Gh(e, t, n) {
+	return Rd(e, "FramedContentTBS", z(Rh)(t), n);
 }
-function zh(e, t, n) {
+function Kh(e, t, n) {
 	return n.mac(e, t);
 }
-function Bh(e, t, n, r) {
+function qh(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function Vh(e, t, n, r, i, a, o) {
+async function Jh(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -8251,94 +8285,94 @@ async function Vh(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await Rh(a, s, o);
+	}, c = await Gh(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var Hh = V([
-	fh,
-	kh,
-	Ph
+var Yh = V([
+	yh,
+	Ih,
+	Vh
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-Bu(Ah, (e) => L(Ih(e.contentType), (t) => ({
+qu(Lh, (e) => L(Uh(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var Uh = V([jh, Ph], (e) => [e.contentTbs, e.auth]);
-function Wh(e, t, n) {
-	return n.mac(e, z(Uh)(t));
+var Xh = V([Rh, Vh], (e) => [e.contentTbs, e.auth]);
+function Zh(e, t, n) {
+	return n.mac(e, z(Xh)(t));
 }
-function Gh(e, t, n, r) {
-	return r.verifyMac(e, n, z(Uh)(t));
+function Qh(e, t, n, r) {
+	return r.verifyMac(e, n, z(Xh)(t));
 }
-function Kh(e, t) {
-	return ld("MLS 1.0 Proposal Reference", z(Hh)(e), t);
+function $h(e, t) {
+	return gd("MLS 1.0 Proposal Reference", z(Yh)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var qh = V([
-	Vp,
-	W(Ed),
+var eg = V([
+	Jp,
+	W(Nd),
 	H,
-	Zu
+	id
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), Jh = R([
-	Hp,
-	G(Dd),
+]), tg = R([
+	Yp,
+	G(Pd),
 	U,
-	Qu
+	ad
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), Yh = V([qh, H], (e) => [e, e.signature]), Xh = R([Jh, U], (e, t) => ({
+})), ng = V([eg, H], (e) => [e, e.signature]), rg = R([tg, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function Zh(e) {
+function ig(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = _m(t.extensionData, 0);
-		if (e === void 0) throw new ho("Could not decode RatchetTree");
+		let e = wm(t.extensionData, 0);
+		if (e === void 0) throw new Co("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Qh(e, t, n) {
-	let r = await jd(t, "GroupInfoTBS", z(qh)(e), n);
+async function ag(e, t, n) {
+	let r = await Rd(t, "GroupInfoTBS", z(eg)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function $h(e, t, n) {
-	return Md(t, "GroupInfoTBS", z(qh)(e), e.signature, n);
+function og(e, t, n) {
+	return zd(t, "GroupInfoTBS", z(eg)(e), e.signature, n);
 }
-async function eg(e, t, n, r) {
-	let i = await K(await Up(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function sg(e, t, n, r) {
+	let i = await K(await Xp(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function tg(e, t, n) {
+async function cg(e, t, n) {
 	return K(await n.extract(e, t), "welcome", n);
 }
-async function ng(e, t, n, r, i) {
-	return Ff(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function lg(e, t, n, r, i) {
+	return Hf(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function rg(e, t, n, r) {
-	let i = await Up(n, e, r, t), a = await K(i, "encryption", r);
-	return [await ig(i, r), a];
+async function ug(e, t, n, r) {
+	let i = await Xp(n, e, r, t), a = await K(i, "encryption", r);
+	return [await dg(i, r), a];
 }
-async function ig(e, t) {
+async function dg(e, t) {
 	return {
 		initSecret: await K(e, "init", t),
 		senderDataSecret: await K(e, "sender data", t),
@@ -8350,8 +8384,8 @@ async function ig(e, t) {
 		epochAuthenticator: await K(e, "authentication", t)
 	};
 }
-async function ag(e, t, n, r, i) {
-	let a = await Wp(n, e, t, i), o = await tg(a, r, i), [s, c] = await rg(a, r, n, i);
+async function fg(e, t, n, r, i) {
+	let a = await Zp(n, e, t, i), o = await cg(a, r, i), [s, c] = await ug(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -8360,27 +8394,27 @@ async function ag(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var og = V([
+var pg = V([
 	H,
-	Zu,
-	ad(Zu, H)
+	id,
+	fd(id, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), sg = R([
+]), mg = R([
 	U,
-	Qu,
-	od(Qu, U)
+	ad,
+	pd(ad, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), cg = V([og, og], (e) => [e.handshake, e.application]), lg = R([sg, sg], (e, t) => ({
+})), hg = V([pg, pg], (e) => [e.handshake, e.application]), gg = R([mg, mg], (e, t) => ({
 	handshake: e,
 	application: t
-})), ug = W(cg), dg = G(lg);
-function fg(e) {
+})), _g = W(hg), vg = G(gg);
+function yg(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -8389,121 +8423,121 @@ function fg(e) {
 	}
 	return t;
 }
-async function pg(e, t, n) {
+async function bg(e, t, n) {
 	return await Promise.all([].map(async (e) => {
-		let t = await mg(e, "application", n);
+		let t = await xg(e, "application", n);
 		return {
-			handshake: await mg(e, "handshake", n),
+			handshake: await xg(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function mg(e, t, n) {
+async function xg(e, t, n) {
 	return {
-		secret: await Ff(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await Hf(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var hg = V([
-	fh,
-	kh,
+var Sg = V([
+	yh,
+	Ih,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function gg(e, t, n) {
-	let [r, i] = hg(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function Cg(e, t, n) {
+	let [r, i] = Sg(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function _g(e, t, n) {
+function wg(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var vg = V([
+var Tg = V([
 	H,
-	dd(H),
-	W(qf)
+	vd(H),
+	W(ep)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), yg = R([
+]), Eg = R([
 	U,
-	fd(U),
-	G(Jf)
+	yd(U),
+	G(tp)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), bg = V([H, Km], (e) => [e.newMember, e.encryptedGroupSecrets]), xg = R([U, qm], (e, t) => ({
+})), Dg = V([H, $m], (e) => [e.newMember, e.encryptedGroupSecrets]), Og = R([U, eh], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), Sg = V([
-	vd,
-	W(bg),
+})), kg = V([
+	Td,
+	W(Dg),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), Cg = R([
-	yd,
-	G(xg),
+]), Ag = R([
+	Ed,
+	G(Og),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function wg(e, t) {
-	return Ff(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function jg(e, t) {
+	return Hf(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function Tg(e, t) {
-	return Ff(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function Mg(e, t) {
+	return Hf(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function Eg(e, t, n) {
-	let r = await Tg(t, n), i = await wg(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, z(Yh)(e));
+async function Ng(e, t, n) {
+	let r = await Mg(t, n), i = await jg(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, z(ng)(e));
 }
-async function Dg(e, t, n, r) {
-	let i = await tg(t, n, r.kdf), a = await Tg(i, r), o = await wg(i, r);
-	return Xh(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function Pg(e, t, n, r) {
+	let i = await cg(t, n, r.kdf), a = await Mg(i, r), o = await jg(i, r);
+	return rg(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function Og(e, t, n, r) {
-	return zp(e, "Welcome", t, z(vg)(n), r);
+function Fg(e, t, n, r) {
+	return Kp(e, "Welcome", t, z(Tg)(n), r);
 }
-async function kg(e, t, n, r) {
-	let i = n.secrets.find((e) => Cd(e.newMember, t));
-	if (i === void 0) throw new N("No matching secret found");
-	return yg(await Bp(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+async function Ig(e, t, n, r) {
+	let i = n.secrets.find((e) => Ad(e.newMember, t));
+	if (i === void 0) throw new M("No matching secret found");
+	return Eg(await qp(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function Ag(e) {
+function Lg(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function jg(e, t, n, r) {
-	let i = nm(X(e.length)), a = (await Mg(e, t, n, r))[i];
-	if (a === void 0) throw new P("Could not find secret for root");
+async function Rg(e, t, n, r) {
+	let i = lm(X(e.length)), a = (await zg(e, t, n, r))[i];
+	if (a === void 0) throw new N("Could not find secret for root");
 	return K(a, "path", r);
 }
-async function Mg(e, t, n, r) {
-	let i = nm(X(e.length)), a = t, o = { [t]: n };
+async function zg(e, t, n, r) {
+	let i = lm(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = km(e, a);
+		let t = Im(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-ad(Zu, H), od(Qu, U);
-function Ng(e, t) {
+fd(id, H), pd(ad, U);
+function Bg(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -8512,7 +8546,7 @@ function Ng(e, t) {
 		}
 	};
 }
-function Pg(e, t) {
+function Vg(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -8521,7 +8555,7 @@ function Pg(e, t) {
 		}
 	};
 }
-async function Fg(e, t, n) {
+async function Hg(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -8532,13 +8566,13 @@ async function Fg(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var Ig = V([Sp, dd(Zu)], (e) => [e.proposal, e.senderLeafIndex]), Lg = R([jp, fd(Qu)], (e, t) => ({
+var Ug = V([kp, vd(id)], (e) => [e.proposal, e.senderLeafIndex]), Wg = R([Rp, yd(ad)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-rd(Ig), id(Lg);
-function Rg(e, t, n, r) {
-	let i = ao(e);
+ud(Ug), dd(Wg);
+function Gg(e, t, n, r) {
+	let i = mo(e);
 	return {
 		...t,
 		[i]: {
@@ -8548,28 +8582,28 @@ function Rg(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var zg = { findPsk(e) {} };
-async function Bg(e, t, n, r) {
+var Kg = { findPsk(e) {} };
+async function qg(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new N("Could not find pskId referenced in proposal");
-		return [await Xf(o, i, c, a, e.length, n), [...s, i]];
+		if (c === void 0) throw new M("Could not find pskId referenced in proposal");
+		return [await rp(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Vg(e, t, n) {
+function Jg(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Hg = R([
-	G(Xu),
-	G(Xu),
-	G(Rd)
+var Yg = R([
+	G(rd),
+	G(rd),
+	G(Gd)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Ug = {
+})), Xg = {
 	keyRetentionConfig: {
 		retainKeysForGenerations: 10,
 		retainKeysForEpochs: 4,
@@ -8581,10 +8615,10 @@ var Hg = R([
 	},
 	keyPackageEqualityConfig: {
 		compareKeyPackages(e, t) {
-			return Cd(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+			return Ad(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 		},
 		compareKeyPackageToLeafNode(e, t) {
-			return Cd(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+			return Ad(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 		}
 	},
 	paddingConfig: {
@@ -8594,39 +8628,39 @@ var Hg = R([
 	authService: { async validateCredential(e, t) {
 		return !0;
 	} }
-}, Wg = R([U, qd], (e, t) => ({
+}, Zg = R([U, ef], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-Bu(L(U, (e) => new TextDecoder().decode(e)), (e) => {
+qu(L(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return Uu({ kind: "active" });
-		case "suspendedPendingReinit": return L(lp, (e) => ({
+		case "active": return Xu({ kind: "active" });
+		case "suspendedPendingReinit": return L(gp, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return Uu({ kind: "removedFromGroup" });
-		default: return Wu();
+		case "removedFromGroup": return Xu({ kind: "removedFromGroup" });
+		default: return Zu();
 	}
 });
-var Gg = V([
+var Qg = V([
 	H,
-	ug,
-	gm,
+	_g,
+	Cm,
 	H,
-	Vp
+	Jp
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Kg = R([
+]), $g = R([
 	U,
-	dg,
-	_m,
+	vg,
+	wm,
 	U,
-	Hp
+	Yp
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -8634,12 +8668,12 @@ var Gg = V([
 	senderDataSecret: r,
 	groupContext: i
 }));
-sd(Gg), cd(Kg), sd(Gg);
-function qg(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new go("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new go("Cannot send messages after being removed from group");
+md(Qg), hd($g), md(Qg);
+function e_(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new wo("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new wo("Cannot send messages after being removed from group");
 }
-var Jg = {
+var t_ = {
 	add: [],
 	update: [],
 	remove: [],
@@ -8648,140 +8682,140 @@ var Jg = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Yg(e) {
+function n_(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Xg(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new N("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new N("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new N("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new N("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== $p(q(i)))))) return new N("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Od(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new N("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => Cd(z(qf)(t.proposal.psk.preSharedKeyId), z(qf)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new N("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new N("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Yg(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+async function r_(e, t, n, r, i, a) {
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new M("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new M("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new M("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new M("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== om(q(i)))))) return new M("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Fd(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new M("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => Ad(z(ep)(t.proposal.psk.preSharedKeyId), z(ep)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new M("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new M("Commit cannot contain multiple GroupContextExtensions proposals");
+	let o = n_(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Hg(s.extensionData, 0);
-		if (t === void 0) return new ho("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Qg(t[0], e.leaf.capabilities))) return new N("Not all members support required capabilities");
-		if (!e.add.every((e) => Qg(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new N("Commit contains add proposals of member without required capabilities");
+		let t = Yg(s.extensionData, 0);
+		if (t === void 0) return new Co("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => a_(t[0], e.leaf.capabilities))) return new M("Not all members support required capabilities");
+		if (!e.add.every((e) => a_(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new M("Commit contains add proposals of member without required capabilities");
 	}
-	return await Zg(o, i);
+	return await i_(o, i);
 }
-async function Zg(e, t) {
+async function i_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Wg(e.extensionData, 0);
-		if (n === void 0) return new ho("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new N("Could not validate external credential");
+		let n = Zg(e.extensionData, 0);
+		if (n === void 0) return new Co("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new M("Could not validate external credential");
 	}
 }
-function Qg(e, t) {
+function a_(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function $g(e, t, n, r, i, a) {
+async function o_(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!Qp(u)) return new N("Received Ratchet Tree is not structurally sound");
-			let e = ao(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new N("hpke keys not unique");
+			if (!am(u)) return new M("Received Ratchet Tree is not structurally sound");
+			let e = mo(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new M("hpke keys not unique");
 			o.add(e);
-			let i = ao(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new N("signature keys not unique");
+			let i = mo(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new M("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await r_(l.leaf, t, !1, n, r, a.signature) : await e_(l.leaf, $p(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await u_(l.leaf, t, !1, n, r, a.signature) : await s_(l.leaf, om(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (Qp(u)) return new N("Received Ratchet Tree is not structurally sound");
-			let t = ao(l.parent.hpkePublicKey);
-			if (o.has(t)) return new N("hpke keys not unique");
+			if (am(u)) return new M("Received Ratchet Tree is not structurally sound");
+			let t = mo(l.parent.hpkePublicKey);
+			if (o.has(t)) return new M("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = sm(Y(n), X(e.length));
-				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new N("Unmerged leaf did not represent a non-blank descendant leaf node");
+				let n = J(t), r = mm(Y(n), X(e.length));
+				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new M("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new P("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new N("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new N("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new M("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new N("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new M("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await Hm(e, a.hash)) return new _o("Unable to verify parent hash");
-	if (!Cd(i, await Im(e, a.hash))) return new N("Unable to verify tree hash");
+	if (!await Ym(e, a.hash)) return new To("Unable to verify parent hash");
+	if (!Ad(i, await Um(e, a.hash))) return new M("Unable to verify tree hash");
 }
-async function e_(e, t, n, r, i) {
-	if (!await Tf(e, n.groupId, t, i)) return new _o("Could not verify leaf node signature");
-	let a = await n_(e, n, r);
+async function s_(e, t, n, r, i) {
+	if (!await Mf(e, n.groupId, t, i)) return new To("Could not verify leaf node signature");
+	let a = await l_(e, n, r);
 	if (a !== void 0) return a;
 }
-function t_(e) {
+function c_(e) {
 	if (e !== void 0) throw e;
 }
-async function n_(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new N("Could not validate credential");
+async function l_(e, t, n) {
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new M("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Hg(r.extensionData, 0);
-		if (t === void 0) return new ho("Could not decode required_capabilities");
-		if (!Qg(t[0], e.capabilities)) return new N("LeafNode does not support required capabilities");
+		let t = Yg(r.extensionData, 0);
+		if (t === void 0) return new Co("Could not decode required_capabilities");
+		if (!a_(t[0], e.capabilities)) return new M("LeafNode does not support required capabilities");
 	}
-	if (!Od(e.extensions, e.capabilities)) return new N("LeafNode contains extension not listed in capabilities");
+	if (!Fd(e.extensions, e.capabilities)) return new M("LeafNode contains extension not listed in capabilities");
 }
-async function r_(e, t, n, r, i, a) {
-	if (!await Ef(e, a)) return new _o("Could not verify leaf node signature");
+async function u_(e, t, n, r, i, a) {
+	if (!await Nf(e, a)) return new To("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new N("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new M("Current time not within Lifetime");
 	}
-	let o = await n_(e, t, i);
+	let o = await l_(e, t, i);
 	if (o !== void 0) return o;
 }
-async function i_(e, t, n) {
+async function d_(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new N("LeafNode has credential that is not supported by member of the group");
-		let e = ao(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new N("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new M("LeafNode has credential that is not supported by member of the group");
+		let e = mo(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new M("hpke keys not unique");
 		r.add(e);
-		let s = ao(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== $p(q(a))) return new N("signature keys not unique");
+		let s = mo(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== om(q(a))) return new M("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = ao(o.parent.hpkePublicKey);
-		if (r.has(e)) return new N("hpke keys not unique");
+		let e = mo(o.parent.hpkePublicKey);
+		if (r.has(e)) return new M("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function a_(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new N("Invalid CipherSuite");
-	if (e.version !== t.version) return new N("Invalid mls version");
-	let s = await i_(n, e.leafNode);
+async function f_(e, t, n, r, i, a, o) {
+	if (e.cipherSuite !== t.cipherSuite) return new M("Invalid CipherSuite");
+	if (e.version !== t.version) return new M("Invalid mls version");
+	let s = await d_(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await r_(e.leafNode, t, r, i, a, o);
+	let c = await u_(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await Mf(e, o)) return new _o("Invalid keypackage signature");
-	if (Cd(e.initKey, e.leafNode.hpkePublicKey)) return new N("Cannot have identicial init and encryption keys");
+	if (!await zf(e, o)) return new To("Invalid keypackage signature");
+	if (Ad(e.initKey, e.leafNode.hpkePublicKey)) return new M("Cannot have identicial init and encryption keys");
 }
-function o_(e, t) {
-	if (t[Y(J(e.removed))] === void 0) return new N("Tried to remove empty leaf node");
+function p_(e, t) {
+	if (t[Y(J(e.removed))] === void 0) return new M("Tried to remove empty leaf node");
 }
-async function s_(e, t, n, r, i, a) {
+async function m_(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[ao(r.reference)];
-		if (i === void 0) throw new N("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[mo(r.reference)];
+		if (i === void 0) throw new M("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -8790,11 +8824,11 @@ async function s_(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Jg), c = new Uint8Array(a.kdf.size);
-	if (s.external_init.length > 0 || s.reinit.length > 0) throw new N("Unsupported proposal");
+	}, t_), c = new Uint8Array(a.kdf.size);
+	if (s.external_init.length > 0 || s.reinit.length > 0) throw new M("Unsupported proposal");
 	{
-		t_(await Xg(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Yg(s.group_context_extensions), [l, u] = await p_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Bg(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		c_(await r_(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = n_(s.group_context_extensions), [l, u] = await b_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await qg(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -8810,14 +8844,14 @@ async function s_(e, t, n, r, i, a) {
 		};
 	}
 }
-function c_(e, t) {
+function h_(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[ao(n.pskId)];
-		if (e !== void 0 && Cd(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (n.psktype === "external") return t[mo(n.pskId)];
+		if (e !== void 0 && Ad(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function l_(e, t, n, r, i, a, o) {
-	let s = await gg(await _g(e.confirmedTranscriptHash, a, o), {
+async function g_(e, t, n, r, i, a, o) {
+	let s = await Cg(await wg(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -8829,34 +8863,34 @@ async function l_(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function u_(e, t, n, r, i, a, o, s = Ug) {
-	return (await d_(e, t, n, r, i, a, o, s))[0];
+async function __(e, t, n, r, i, a, o, s = Xg) {
+	return (await v_(e, t, n, r, i, a, o, s))[0];
 }
-async function d_(e, t, n, r, i, a, o, s = Ug) {
-	let c = await Nf(t, i.hash), l = await kg(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new ho("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await Bg(l.psks, r, i, u), p = await Dg(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new ho("Could not decode group info");
-	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new N("No prior state passed for resumption");
-	if (!Od(p.groupContext.extensions, t.leafNode.capabilities)) throw new go("client does not support every extension in the GroupContext");
-	let m = Zh(p) ?? a;
-	if (m === void 0) throw new go("No RatchetTree passed and no ratchet_tree extension");
+async function v_(e, t, n, r, i, a, o, s = Xg) {
+	let c = await Bf(t, i.hash), l = await Ig(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new Co("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await qg(l.psks, r, i, u), p = await Pg(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new Co("Could not decode group info");
+	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new M("No prior state passed for resumption");
+	if (!Fd(p.groupContext.extensions, t.leafNode.capabilities)) throw new wo("client does not support every extension in the GroupContext");
+	let m = ig(p) ?? a;
+	if (m === void 0) throw new wo("No RatchetTree passed and no ratchet_tree extension");
 	let h = m[Y(J(p.signer))];
-	if (h === void 0) throw new N("Could not find signer leafNode");
-	if (h.nodeType === "parent") throw new N("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new N("Could not validate credential");
-	if (!await $h(p, h.leaf.signaturePublicKey, i.signature)) throw new _o("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new N("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	t_(await $g(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let g = Am(m, t.leafNode);
-	if (g === void 0) throw new N("Could not find own leaf when processing welcome");
+	if (h === void 0) throw new M("Could not find signer leafNode");
+	if (h.nodeType === "parent") throw new M("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new M("Could not validate credential");
+	if (!await og(p, h.leaf.signaturePublicKey, i.signature)) throw new To("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new M("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	c_(await o_(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let g = Lm(m, t.leafNode);
+	if (g === void 0) throw new M("Could not find own leaf when processing welcome");
 	let _ = {
 		leafIndex: g,
 		privateKeys: { [Y(g)]: n.hpkePrivateKey }
-	}, ee = ih(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : Ng(await Fg(await Mg(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await rg(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await eg(p, l.joinerSecret, d, i)) throw new _o("Could not verify confirmation tag");
-	let y = await pg(X(m.length), v, i.kdf);
-	return co(v), co(l.joinerSecret), [{
+	}, ee = dh(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : Bg(await Hg(await zg(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await ug(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await sg(p, l.joinerSecret, d, i)) throw new To("Could not verify confirmation tag");
+	let y = await bg(X(m.length), v, i.kdf);
+	return _o(v), _o(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: m,
 		privatePath: te,
@@ -8870,7 +8904,7 @@ async function d_(e, t, n, r, i, a, o, s = Ug) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function f_(e, t, n, r, i, a = Ug) {
+async function y_(e, t, n, r, i, a = Xg) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -8881,14 +8915,14 @@ async function f_(e, t, n, r, i, a = Ug) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await Im(o, i.hash),
+		treeHash: await Um(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	t_(await Zg(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await ig(u, i.kdf), f = await zh(d.confirmationKey, c, i.hash), p = await pg(1, await K(u, "encryption", i.kdf), i.kdf);
-	return co(u), {
+	c_(await i_(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await dg(u, i.kdf), f = await Kh(d.confirmationKey, c, i.hash), p = await bg(1, await K(u, "encryption", i.kdf), i.kdf);
+	return _o(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -8902,52 +8936,52 @@ async function f_(e, t, n, r, i, a = Ug) {
 		clientConfig: a
 	};
 }
-async function p_(e, t, n, r, i, a, o) {
+async function b_(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new P("No sender index found for update proposal");
-		return t_(await e_(a.update.leafNode, r, n, i, o)), t_(await i_(e, a.update.leafNode, r)), xm(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (t_(o_(n.remove, e)), Sm(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		t_(await a_(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = bm(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [$p(d), s.add.keyPackage]]];
+		if (r === void 0) throw new N("No sender index found for update proposal");
+		return c_(await s_(a.update.leafNode, r, n, i, o)), c_(await d_(e, a.update.leafNode, r)), Om(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (c_(p_(n.remove, e)), km(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		c_(await f_(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Dm(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [om(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function m_(e, t, n, r) {
-	let i = await Kh(t, r);
+async function x_(e, t, n, r) {
+	let i = await $h(t, r);
 	return {
 		...e,
-		unappliedProposals: Rg(i, e.unappliedProposals, n, yh(t.content.sender))
+		unappliedProposals: Gg(i, e.unappliedProposals, n, Eh(t.content.sender))
 	};
 }
-function h_(e) {
-	let t = Vg(e.historicalReceiverData, e.groupContext.epoch, {
+function S_(e) {
+	let t = Jg(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? g_(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? C_(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function g_(e, t) {
+function C_(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...fg(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...yg(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var __ = (e) => {
+var w_ = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Ku;
+		case "new_member_commit": return $u;
 	}
 };
-function v_(e) {
+function T_(e) {
 	switch (e) {
 		case "member": return L(U, (t) => ({
 			senderType: e,
@@ -8955,54 +8989,54 @@ function v_(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Uu({ senderType: e });
+		case "new_member_commit": return Xu({ senderType: e });
 	}
 }
-var y_ = V([
-	kh,
-	Ph,
-	__
+var E_ = V([
+	Ih,
+	Vh,
+	w_
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), b_ = Bu(Ah, (e) => R([Ih(e.contentType), v_(e.sender.senderType)], (t, n) => ({
+]), D_ = qu(Lh, (e) => R([Uh(e.contentType), T_(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function x_(e, t, n) {
+function O_(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return jm(e, J(n.sender.leafIndex));
+		case "member": return Rm(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = S_(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new N("Received external but no external_sender extension");
+			let e = k_(t.extensions, n.sender.senderIndex);
+			if (e === void 0) throw new M("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new N("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new N("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new M("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new M("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new N("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new N("Commit contains no update path");
+			if (n.contentType !== "commit") throw new M("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new M("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function S_(e, t) {
+function k_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Wg(n.extensionData, 0);
-		if (e === void 0) throw new ho("Could not decode ExternalSender");
+		let e = Zg(n.extensionData, 0);
+		if (e === void 0) throw new Co("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function C_(e, t, n, r) {
-	if (n.content.contentType === "application") throw new go("Can't make an application message public");
+async function A_(e, t, n, r) {
+	if (n.content.contentType === "application") throw new wo("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Wh(e, {
-			contentTbs: Oh(n.content, "mls_public_message", t),
+		let i = await Zh(e, {
+			contentTbs: Fh(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -9018,13 +9052,13 @@ async function C_(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function w_(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new go("Can't make an application message public");
-	if (r.senderType === "member" && !await Gh(e, {
-		contentTbs: Oh(r.content, "mls_public_message", t),
+async function j_(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new wo("Can't make an application message public");
+	if (r.senderType === "member" && !await Qh(e, {
+		contentTbs: Fh(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new _o("Could not verify membership");
-	if (!await Lh(a === void 0 ? x_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new _o("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new To("Could not verify membership");
+	if (!await Wh(a === void 0 ? O_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new To("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -9032,15 +9066,15 @@ async function w_(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-var T_ = () => {
+var M_ = () => {
 	throw Error("mls: PrivateMessage is not supported");
 };
-async function E_(e, t) {
-	let { state: n, pskIndex: r = c_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	qg(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = D_(n, o), f = await s_(n, d, J(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new go("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await Qm(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function N_(e, t) {
+	let { state: n, pskIndex: r = h_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	e_(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = P_(n, o), f = await m_(n, d, J(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new wo("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await ah(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -9048,91 +9082,91 @@ async function E_(e, t) {
 	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
 		extensions: te
-	}, v = Ng(ee === void 0 ? n.privatePath : Pg(n.privatePath, await i.hpke.exportPrivateKey(ee)), await Fg(Ag(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await jg(h, q(y.nodeIndex), y.secret, i.kdf), { signature: x, framedContent: S } = await Vh(n.groupContext, u, {
+	}, v = Bg(ee === void 0 ? n.privatePath : Vg(n.privatePath, await i.hpke.exportPrivateKey(ee)), await Hg(Lg(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Rg(h, q(y.nodeIndex), y.secret, i.kdf), { signature: re, framedContent: x } = await Jh(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), C = await l_(ne, u, S, x, await Im(h, i.hash), n.confirmationTag, i.hash), w = await ag(n.keySchedule.initSecret, b, C, f.pskSecret, i.kdf), re = await zh(w.keySchedule.confirmationKey, C.confirmedTranscriptHash, i.hash), [ie, T, E] = await M_(a, n, c, S, {
-		contentType: S.contentType,
-		signature: x,
-		confirmationTag: re
-	}, i), ae = await O_(s, C, re, n, h, i, w, f, _, l), oe = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, c, n.signaturePrivateKey, i.signature), S = await g_(ne, u, x, re, await Um(h, i.hash), n.confirmationTag, i.hash), C = await fg(n.keySchedule.initSecret, b, S, f.pskSecret, i.kdf), ie = await Kh(C.keySchedule.confirmationKey, S.confirmedTranscriptHash, i.hash), [ae, w, T] = await z_(a, n, c, x, {
+		contentType: x.contentType,
+		signature: re,
+		confirmationTag: ie
+	}, i), oe = await F_(s, S, ie, n, h, i, C, f, _, l), se = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [se, ce] = h_(n), le = {
-		groupContext: C,
+	}, [ce, le] = S_(n), ue = {
+		groupContext: S,
 		ratchetTree: h,
-		secretTree: await pg(X(h.length), w.encryptionSecret, i.kdf),
-		keySchedule: w.keySchedule,
+		secretTree: await bg(X(h.length), C.encryptionSecret, i.kdf),
+		keySchedule: C.keySchedule,
 		privatePath: v,
 		unappliedProposals: {},
-		historicalReceiverData: se,
-		confirmationTag: re,
+		historicalReceiverData: ce,
+		confirmationTag: ie,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: oe,
+		groupActiveState: se,
 		clientConfig: n.clientConfig
 	};
-	return co(b), co(w.encryptionSecret), co(w.joinerSecret), {
-		newState: le,
-		welcome: ae,
-		commit: ie,
+	return _o(b), _o(C.encryptionSecret), _o(C.joinerSecret), {
+		newState: ue,
+		welcome: oe,
+		commit: ae,
 		consumed: [
-			...E,
-			...ce,
+			...T,
+			...le,
 			n.keySchedule.initSecret
 		]
 	};
 }
-function D_(e, t) {
+function P_(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: oo(e)
+		reference: ho(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function O_(e, t, n, r, i, a, o, s, c, l) {
-	let u = await Eg(e ? await j_(t, n, r, i, l, a) : await A_(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => k_(i, e, r, c, a, t, u, o, s))) : [];
+async function F_(e, t, n, r, i, a, o, s, c, l) {
+	let u = await Ng(e ? await R_(t, n, r, i, l, a) : await L_(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => I_(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function k_(e, t, n, r, i, a, o, s, c) {
-	let l = ih(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Og(await i.hpke.importPublicKey(a.initKey), o, {
+async function I_(e, t, n, r, i, a, o, s, c) {
+	let l = dh(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Fg(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Nf(a, i.hash),
+		newMember: await Bf(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function A_(e, t, n, r, i) {
-	return Qh({
+async function L_(e, t, n, r, i) {
+	return ag({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function j_(e, t, n, r, i, a) {
-	let o = z(gm)(r);
-	return await A_(e, t, n, [...i, {
+async function R_(e, t, n, r, i, a) {
+	let o = z(Cm)(r);
+	return await L_(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function M_(e, t, n, r, i, a) {
+async function z_(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -9142,13 +9176,13 @@ async function M_(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await C_(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await A_(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await T_(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await M_(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -9163,26 +9197,26 @@ async function M_(e, t, n, r, i, a) {
 		];
 	}
 }
-async function N_(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = ah(e, J(t.leafIndex), n, i);
-	for (let [e, n] of P_(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function B_(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = fh(e, J(t.leafIndex), n, i);
+	for (let [e, n] of V_(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await Bp(i, "UpdatePathNode", z(Vp)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await qp(i, "UpdatePathNode", z(Jp)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new P("No overlap between provided private keys and update path");
+	throw new N("No overlap between provided private keys and update path");
 }
-function P_(e, t) {
+function V_(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var F_ = V([
+var H_ = V([
 	H,
-	$u,
-	lh,
+	od,
+	gh,
 	H,
 	H,
 	H
@@ -9193,10 +9227,10 @@ var F_ = V([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), I_ = R([
+]), U_ = R([
 	U,
-	ed,
-	uh,
+	sd,
+	_h,
 	U,
 	U,
 	U
@@ -9207,51 +9241,51 @@ var F_ = V([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), L_ = V([fh, y_], (e) => [e.wireformat, e.publicMessage]), R_ = V([fh, Sg], (e) => [e.wireformat, e.welcome]), z_ = V([fh, F_], (e) => [e.wireformat, e.privateMessage]), B_ = V([fh, Yh], (e) => [e.wireformat, e.groupInfo]), V_ = V([fh, kf], (e) => [e.wireformat, e.keyPackage]), H_ = (e) => {
+})), W_ = V([yh, E_], (e) => [e.wireformat, e.publicMessage]), G_ = V([yh, kg], (e) => [e.wireformat, e.welcome]), K_ = V([yh, H_], (e) => [e.wireformat, e.privateMessage]), q_ = V([yh, ng], (e) => [e.wireformat, e.groupInfo]), J_ = V([yh, If], (e) => [e.wireformat, e.keyPackage]), Y_ = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return L_(e);
-		case "mls_welcome": return R_(e);
-		case "mls_private_message": return z_(e);
-		case "mls_group_info": return B_(e);
-		case "mls_key_package": return V_(e);
+		case "mls_public_message": return W_(e);
+		case "mls_welcome": return G_(e);
+		case "mls_private_message": return K_(e);
+		case "mls_group_info": return q_(e);
+		case "mls_key_package": return J_(e);
 	}
-}, U_ = Bu(ph, (e) => {
+}, X_ = qu(bh, (e) => {
 	switch (e) {
-		case "mls_public_message": return L(b_, (t) => ({
+		case "mls_public_message": return L(D_, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return L(Cg, (t) => ({
+		case "mls_welcome": return L(Ag, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return L(I_, (t) => ({
+		case "mls_private_message": return L(U_, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return L(Xh, (t) => ({
+		case "mls_group_info": return L(rg, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return L(Af, (t) => ({
+		case "mls_key_package": return L(Lf, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), W_ = z(V([Pd, H_], (e) => [e.version, e])), G_ = R([Fd, U_], (e, t) => ({
+}), Z_ = z(V([Vd, Y_], (e) => [e.version, e])), Q_ = R([Hd, X_], (e, t) => ({
 	...t,
 	version: e
-})), K_ = () => "accept";
+})), $_ = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function q_(e, t, n, r, i = K_) {
-	if (t.content.epoch < e.groupContext.epoch) throw new N("Cannot process message, epoch too old");
-	let a = await w_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+async function ev(e, t, n, r, i = $_) {
+	if (t.content.epoch < e.groupContext.epoch) throw new M("Cannot process message, epoch too old");
+	let a = await j_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: yh(a.content.sender)
+				senderLeafIndex: Eh(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -9259,16 +9293,16 @@ async function q_(e, t, n, r, i = K_) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await m_(e, a, a.content.proposal, r.hash),
+			newState: await x_(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return J_(e, a, "mls_public_message", n, i, r);
+	return tv(e, a, "mls_public_message", n, i, r);
 }
-async function J_(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new N("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await s_(e, t.content.commit.proposals, o, r, !1, a), c = i({
+async function tv(e, t, n, r, i, a) {
+	if (t.content.epoch !== e.groupContext.epoch) throw new M("Could not validate epoch");
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await m_(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -9280,10 +9314,10 @@ async function J_(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new N("Cannot verify commit leaf node because no commiter leaf index found");
-		t_(await e_(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), t_(await i_(s.tree, t.content.commit.path.leafNode, n));
+		if (n === void 0) throw new M("Cannot verify commit leaf node because no commiter leaf index found");
+		c_(await s_(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), c_(await d_(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new N("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new M("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -9297,15 +9331,15 @@ async function J_(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Y_(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [vm(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Im(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new N("Received content as commit, but not auth");
-	let m = await l_(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await ag(h, d, m, s.pskSecret, a.kdf);
-	if (!await Bh(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new _o("Could not verify confirmation tag");
-	let _ = await pg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
+	} : e.groupContext, [u, d, f] = await nv(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Tm(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Um(f, a.hash);
+	if (t.auth.contentType !== "commit") throw new M("Received content as commit, but not auth");
+	let m = await g_(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await fg(h, d, m, s.pskSecret, a.kdf);
+	if (!await qh(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new To("Could not verify confirmation tag");
+	let _ = await bg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: ee
-	}, [ne, v] = h_(e);
-	co(d), co(g.joinerSecret), co(g.encryptionSecret);
+	}, [ne, v] = S_(e);
+	_o(d), _o(g.joinerSecret), _o(g.encryptionSecret);
 	let y = [...v, h];
 	return {
 		newState: {
@@ -9324,16 +9358,16 @@ async function J_(e, t, n, r, i, a) {
 		consumed: y
 	};
 }
-async function Y_(e, t, n, r, i, a, o, s) {
+async function nv(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await rh(n, J(t.leafIndex), e, r.hash), [c, l] = await X_(s, i, J(t.leafIndex), {
+		let s = await uh(n, J(t.leafIndex), e, r.hash), [c, l] = await rv(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await Im(s, r.hash),
+			treeHash: await Um(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -9343,9 +9377,9 @@ async function Y_(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = bm(n, e.leafNode), c = $p(s), l = await rh(t, c, e, r.hash, !0), [u, d] = await X_(l, i, c, {
+		let [t, s] = Dm(n, e.leafNode), c = om(s), l = await uh(t, c, e, r.hash, !0), [u, d] = await rv(l, i, c, {
 			...a,
-			treeHash: await Im(l, r.hash),
+			treeHash: await Um(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -9355,37 +9389,37 @@ async function Y_(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function X_(e, t, n, r, i, a, o) {
-	let s = await N_(e, t.privatePath, n, r, i, a, o), c = await Mg(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Ng(t.privatePath, await Fg(c, t.privatePath.leafIndex, o)), u = c[nm(X(e.length))];
-	if (u === void 0) throw new P("Could not find secret for root");
+async function rv(e, t, n, r, i, a, o) {
+	let s = await B_(e, t.privatePath, n, r, i, a, o), c = await zg(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Bg(t.privatePath, await Hg(c, t.privatePath.leafIndex, o)), u = c[lm(X(e.length))];
+	if (u === void 0) throw new N("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
-var Z_ = (e) => new Uint8Array(W_(e));
-function Q_(e, t) {
-	let [n, r] = G_(e, 0) ?? [];
+var iv = (e) => new Uint8Array(Z_(e));
+function av(e, t) {
+	let [n, r] = Q_(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function $_({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function ov({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function ev(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(ev);
+function sv(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(sv);
 }
-var tv = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function nv(e, t, n, r = null) {
+var cv = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function lv(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [t, n] of o) {
-			let r = tv(e.ratchetTree[Number(t)]);
-			if (r && !S(await Mo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
+			let r = cv(e.ratchetTree[Number(t)]);
+			if (r && !x(await Bo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new rv({
+		return new uv({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -9394,16 +9428,16 @@ async function nv(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw ev([
+		throw sv([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		ev(o);
+		sv(o);
 	}
 }
-var rv = class {
+var uv = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -9415,14 +9449,14 @@ var rv = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...$_(e.leaf)
+			...ov(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [re((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [ie((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await ng(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await lg(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -9433,8 +9467,8 @@ var rv = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Q_(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await E_({
+			add: { keyPackage: av(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await N_({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -9443,28 +9477,28 @@ var rv = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Z_(r),
-			welcome: i ? Z_({
+			commit: iv(r),
+			welcome: i ? iv({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await nv(a, this.suite, this.privateKeys)
+			next: await lv(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = Q_(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = av(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(n.epoch) !== this.epoch || !S(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(n.epoch) !== this.epoch || !x(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await q_(this.state, t, zg, this.suite);
+		let { newState: r } = await ev(this.state, t, Kg, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await nv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
-		if (!o || !s || !S(o.credential, s.credential) || !S(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
+		let { leafIndex: i } = n.sender, a = await lv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		if (!o || !s || !x(o.credential, s.credential) || !x(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		ev([
+		sv([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -9474,64 +9508,64 @@ var rv = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function iv(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Mf(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function dv(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await zf(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), $_(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), ov(e.leafNode);
 }
-async function av(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await Pf({
+async function fv(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await Vf({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [xo],
+		ciphersuites: [ko],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, $d, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, sf, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: Z_({
+		keyPackage: iv({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => nv(await f_(t, r, i, [], e), e, a),
-		join: async (t) => nv(await u_(Q_(t, "mls_welcome").welcome, r, i, zg, e), e, a),
-		erase: () => ev(a),
-		renew: () => av(e, t, n)
+		createGroup: async (t) => lv(await y_(t, r, i, [], e), e, a),
+		join: async (t) => lv(await __(av(t, "mls_welcome").welcome, r, i, Kg, e), e, a),
+		erase: () => sv(a),
+		renew: () => fv(e, t, n)
 	};
 }
-async function ov() {
-	let e = await jo();
+async function pv() {
+	let e = await zo();
 	return {
-		newApplicant: async (t) => av(e, await e.signature.keygen(), t),
-		inspect: async (t) => iv(Q_(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => fv(e, await e.signature.keygen(), t),
+		inspect: async (t) => dv(av(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/lib/e2ee/support.ts
-var sv;
-function cv() {
-	return sv ??= lv().catch((e) => (D("e2ee unsupported", String(e)), sv = void 0, null)), sv;
+var mv;
+function hv() {
+	return mv ??= gv().catch((e) => (E("e2ee unsupported", String(e)), mv = void 0, null)), mv;
 }
-async function lv() {
+async function gv() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await ov();
+		let e = await pv();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), Iu()]);
+	})(), Uu()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: Fu
+		createFrames: Hu
 	};
 }
 // src/lib/e2ee/withholding.ts
-function uv(e, t) {
+function _v(e, t) {
 	let n = !1, r, i = () => {
 		let a = e.get().consent.pending.length > 0;
 		a !== n && (n = a, t("withhold", { withheld: a }).catch((e) => {
 			let { code: t, retryAfterMs: a } = u(e);
-			D("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
+			E("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
 		}));
 	}, a = e.subscribe(i);
 	return () => {
@@ -9539,12 +9573,18 @@ function uv(e, t) {
 	};
 }
 // src/lib/filekey.ts
-var dv = (e) => `recording file key ${e}`, fv = 200, pv = 6, mv = 2e4, hv = [
+var vv = (e) => `recording file key ${e}`, yv = [lu, "sotto.keepalive"], bv;
+function xv(e) {
+	let t = bv;
+	if (!(t?.socket.url !== e || t.socket.readyState > WebSocket.OPEN)) return bv = void 0, t;
+}
+// src/lib/meeting/keepalive.ts
+var Sv = 200, Cv = 6, wv = 2e4, Tv = [
 	150,
 	300,
 	1500,
 	3500
-], gv = 6e3, _v = class {
+], Ev = 6e3, Dv = class {
 	seen = !1;
 	intervalMs = 0;
 	hooks;
@@ -9560,20 +9600,23 @@ var dv = (e) => `recording file key ${e}`, fv = 200, pv = 6, mv = 2e4, hv = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((hv[e] ?? Infinity) + 2 * this.openMs, gv);
+		return Math.min((Tv[e] ?? Infinity) + 2 * this.openMs, Ev);
 	}
 	restart(e) {
-		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > mv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > wv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
-				D("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, fv * 2 ** this.doublings - fv / 2 + e);
-		}, this.intervalMs + fv / 2));
+				E("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
+			}, Sv * 2 ** this.doublings - Sv / 2 + e);
+		}, this.intervalMs + Sv / 2));
+	}
+	expectFrame(e) {
+		this.intervalMs > 0 || this.spare || (this.stop(), this.timer = setTimeout(() => this.openSpare(0), e));
 	}
 	stop() {
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, pv), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, Cv), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -9582,36 +9625,36 @@ var dv = (e) => `recording file key ${e}`, fv = 200, pv = 6, mv = 2e4, hv = [
 			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
 		});
 	}
-}, vv = /* @__PURE__ */ new Map([
-	[iu.takenOver, "replaced"],
-	[iu.violation, "refused"],
-	[iu.removed, "removed"],
-	[iu.expired, "expired"],
-	[iu.goingAway, "expired"]
-]), yv = [nu, "sotto.keepalive"], bv = 6e3, xv = 15e3, Sv = 10, Cv = 3, wv = [1500, 3500], Tv = 3e3, Ev = 2e3, Dv = 2e3, Ov = 1e3, kv = [0, 100], Av = 5e3, jv = 64, Mv = [
+}, Ov = /* @__PURE__ */ new Map([
+	[du.takenOver, "replaced"],
+	[du.violation, "refused"],
+	[du.removed, "removed"],
+	[du.expired, "expired"],
+	[du.goingAway, "expired"]
+]), kv = 6e3, Av = 15e3, jv = 10, Mv = 3, Nv = [1500, 3500], Pv = 3e3, Fv = 200, Iv = 2e3, Lv = 2e3, Rv = 1e3, zv = [0, 100], Bv = 5e3, Vv = 64, Hv = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], Nv = /* @__PURE__ */ new Set([
+], Uv = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), Pv = [1012, iu.moved];
-function Fv(e, t) {
-	let n = Mv[Math.min(e, Mv.length - 1)] ?? 0;
+]), Wv = [1012, du.moved];
+function Gv(e, t) {
+	let n = Hv[Math.min(e, Hv.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function Iv(e, t) {
-	let n = kv[e];
-	return n === void 0 ? Fv(e - kv.length, t) : Math.round(n * (.5 + t()));
+function Kv(e, t) {
+	let n = zv[e];
+	return n === void 0 ? Gv(e - zv.length, t) : Math.round(n * (.5 + t()));
 }
-function Lv(e) {
-	return e.retryAfterMs > 0 || Nv.has(e.code);
+function qv(e) {
+	return e.retryAfterMs > 0 || Uv.has(e.code);
 }
-var Rv = class {
+var Jv = class {
 	url;
 	handler;
 	random;
@@ -9636,14 +9679,14 @@ var Rv = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new _v({
+	keepalive = new Dv({
 		open: () => new WebSocket(this.url, yv),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
 		this.url = e, this.handler = t, this.random = n;
 	}
-	join(e, t = bv) {
+	join(e, t = kv) {
 		return new Promise((n, r) => {
 			this.state = "joining";
 			let i = (e) => {
@@ -9668,7 +9711,7 @@ var Rv = class {
 			};
 			this.pending.set(a, o), this.connect(t, {
 				opened: () => this.send(a, o),
-				failed: (e) => i(new l("network", "", Pv.includes(e) ? 100 : 0))
+				failed: (e) => i(new l("network", "", Wv.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -9678,7 +9721,7 @@ var Rv = class {
 				r(new l("session_gone"));
 				return;
 			}
-			if (this.pending.size >= jv) {
+			if (this.pending.size >= Vv) {
 				r(new l("rate_limited"));
 				return;
 			}
@@ -9697,11 +9740,14 @@ var Rv = class {
 		if (this.awaitingTurn) return this.hurry();
 		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe();
 	}
-	probe(e = Tv) {
+	probe(e = Pv) {
 		this.ping(Math.min(this.extendTimeout(e) * 2 ** this.failedProbes, this.heartbeatMs));
 	}
+	checkPath() {
+		this.state === "open" && (this.probe(), this.keepalive.expectFrame(Fv + 2 * this.roundTripMs));
+	}
 	extendTimeout(e) {
-		return Math.max(e, Math.min(Sv * this.roundTripMs, xv));
+		return Math.max(e, Math.min(jv * this.roundTripMs, Av));
 	}
 	get heartbeatMs() {
 		return this.seat?.heartbeatMs || 1e4;
@@ -9723,36 +9769,38 @@ var Rv = class {
 	}
 	connect(e, t, n) {
 		n || this.detach(1e3);
-		let r;
+		let r = this.state === "joining" ? xv(this.url) : void 0, i;
 		try {
-			r = n ?? new WebSocket(this.url, yv);
+			i = n ?? r?.socket ?? new WebSocket(this.url, yv);
 		} catch {
 			t.failed(0);
 			return;
 		}
-		this.socket = r;
-		let i = (e, n) => {
-			D("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
-		}, a = (e) => {
+		this.socket = i;
+		let a = (e, n) => {
+			E("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
+		}, o = (e) => {
 			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
-				this.timeouts++, i("timeout", 0);
+				this.timeouts++, a("timeout", 0);
 			}, e);
-		}, o = () => {
-			a(this.state === "joining" ? xv : this.extendTimeout(bv)), t.opened(r);
+		}, s = () => {
+			o(this.state === "joining" ? Av : this.extendTimeout(kv)), t.opened(i);
 		};
-		if (r.onmessage = (e) => {
+		if (i.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === r && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Av) * this.random()) : i(t, 0);
-		}, r.onclose = (e) => i("closed", e.code), n) return o();
-		let s = Date.now();
-		r.onopen = () => {
-			this.keepalive.addOpenTime(Date.now() - s), this.roundTripMs = (Date.now() - s) / Cv, o();
-		}, a(e);
+			t === "" ? this.socket === i && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Bv) * this.random()) : a(t, 0);
+		}, i.onclose = (e) => a("closed", e.code), n) return s();
+		let c = (e) => {
+			this.keepalive.addOpenTime(e), this.roundTripMs = e / Mv, s();
+		};
+		if (r && i.readyState === WebSocket.OPEN) return c(r.openMs);
+		let l = r?.startedAt ?? Date.now();
+		i.onopen = () => c(Date.now() - l), o(e);
 	}
 	getResumeOpenTimeout() {
-		if (!this.keepalive.seen) return this.extendTimeout(wv[this.timeouts] ?? bv);
+		if (!this.keepalive.seen) return this.extendTimeout(Nv[this.timeouts] ?? kv);
 		let e = this.keepalive.getOpenTimeout(this.timeouts);
-		return this.timeouts < kv.length ? e : this.extendTimeout(e);
+		return this.timeouts < zv.length ? e : this.extendTimeout(e);
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -9770,11 +9818,11 @@ var Rv = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = vv.get(e);
+		let n = Ov.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Ov && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Rv && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Av) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Bv) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9782,7 +9830,7 @@ var Rv = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, Iv(this.attempt++, this.random));
+		let n = Math.max(e, Kv(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -9794,12 +9842,12 @@ var Rv = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), this.resumedAt = Date.now(), D("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), this.resumedAt = Date.now(), E("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						D("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, kv.length)), Lv(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						E("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, zv.length)), qv(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9811,7 +9859,7 @@ var Rv = class {
 				}));
 			},
 			failed: (e) => {
-				let t = vv.get(e);
+				let t = Ov.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -9850,8 +9898,8 @@ var Rv = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Dv), this.watchRequests();
-		}, Ev));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Lv), this.watchRequests();
+		}, Iv));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9879,7 +9927,7 @@ var Rv = class {
 		};
 		a();
 	}
-}, zv = 1e4, Bv = 4e3, Vv = 100, Hv = class {
+}, Yv = 1e4, Xv = 4e3, Zv = 100, Qv = class {
 	url;
 	name;
 	hooks;
@@ -9921,7 +9969,7 @@ var Rv = class {
 			return this.again(u(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, nu);
+		let t = new WebSocket(this.url, lu);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -9932,7 +9980,7 @@ var Rv = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new l("network")), this.openTimer = setTimeout(() => this.again(new l("network")), Math.min(Bv * 2 ** this.tries, xv)), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new l("network")), this.openTimer = setTimeout(() => this.again(new l("network")), Math.min(Xv * 2 ** this.tries, Av)), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -9941,17 +9989,17 @@ var Rv = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, zv);
+		}, Yv);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new l(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (D("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new l(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (E("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new l(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Lv(e) || this.tries >= Vv) return this.end(e);
-			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Iv(this.tries++, Math.random)));
+			if (!qv(e) || this.tries >= Zv) return this.end(e);
+			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Kv(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -9962,7 +10010,33 @@ var Rv = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Uv = 1e3, Wv = class {
+}, $v = 250, ey = 750, ty = 3, ny = class {
+	flow = 0;
+	arrivedAt = -Infinity;
+	stopped = !1;
+	get hasStopped() {
+		return this.stopped;
+	}
+	update(e, t) {
+		let n = t - this.arrivedAt >= ey;
+		return e ? (this.flow = n ? 1 : this.flow + 1, this.arrivedAt = t, this.stopped = !1, !1) : !n || this.flow < ty ? !1 : (this.flow = 0, this.stopped = !0);
+	}
+	async watch(e, t) {
+		let [n, r] = ["", 0];
+		for (; e.signalingState !== "closed";) {
+			let i = [n, r];
+			n = e.getReceivers().flatMap((e) => e.getSynchronizationSources?.()[0]?.rtpTimestamp ?? []).join(), r = n === i[0] ? await ry(e) : NaN, this.update(n !== i[0] || r > i[1], performance.now()) && t(), await new Promise((e) => setTimeout(e, $v));
+		}
+	}
+};
+async function ry(e) {
+	let t = 0;
+	return (await e.getStats().catch(() => void 0))?.forEach((e) => {
+		e.type === "candidate-pair" && (t += (e.bytesReceived ?? 0) + (e.responsesReceived ?? 0));
+	}), t;
+}
+// src/lib/serveraddress.ts
+var iy = 1e3, ay = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -9991,38 +10065,39 @@ var Rv = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Uv));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, iy));
 		}
 	}
 	update(e) {
 		if (!e || this.stopped.signal.aborted) return;
 		let t = this.current;
-		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (D("server address changed", this.current), this.moved());
+		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (E("server address changed", this.current), this.moved());
 	}
-}, Gv = 2e3, Kv = 1e5, qv = .3, Jv = 3, Yv = 30, Xv = 150, Zv = 1e4, Qv = class {
+}, oy = 2e3, sy = 1e5, cy = .3, ly = 3, uy = 30, dy = 150, fy = 1e4, py = class {
 	congested = 0;
-	hold = Yv;
+	hold = uy;
 	remaining = 0;
 	get maxBitrate() {
-		return this.remaining > 0 ? Zv : void 0;
+		return this.remaining > 0 ? fy : void 0;
 	}
 	update({ availableOutgoingBitrate: e = Infinity, currentRoundTripTime: t = 0 }) {
-		this.remaining > 0 ? this.remaining = e > 2 * Kv ? 0 : this.remaining - 1 : (this.congested = e < Kv && t > qv ? this.congested + 1 : 0, this.congested < Jv || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, Xv)));
+		this.remaining > 0 ? this.remaining = e > 2 * sy ? 0 : this.remaining - 1 : (this.congested = e < sy && t > cy ? this.congested + 1 : 0, this.congested < ly || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, dy)));
 	}
 	async watch(e, t, n) {
 		for (; e.signalingState !== "closed";) {
 			let e = this.maxBitrate, r = [...(await t()?.getStats().catch(() => void 0))?.values() ?? []].find((e) => e.availableOutgoingBitrate !== void 0);
-			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, Gv));
+			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, oy));
 		}
 	}
-}, $v = class {
+}, my = 2e3, hy = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
 	sections = /* @__PURE__ */ new Map();
 	wanted = /* @__PURE__ */ new Map();
 	serverAddress;
-	audioLimit = new Qv();
+	audioLimit = new py();
+	reducedCamera;
 	chain = Promise.resolve();
 	end = () => {};
 	ended = new Promise((e) => {
@@ -10033,11 +10108,11 @@ var Rv = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && Pu
-		}), this.serverAddress = new Wv(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.pc.oniceconnectionstatechange = () => {
-			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), D("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+			...t.frames && Vu
+		}), this.serverAddress = new ay(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.watchCamera(), this.pc.oniceconnectionstatechange = () => {
+			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), E("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
-			D("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
+			E("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
 		};
 	}
 	async answer(e) {
@@ -10091,7 +10166,7 @@ var Rv = class {
 				iceServers: e
 			});
 		} catch (e) {
-			D("setConfiguration refused", String(e));
+			E("setConfiguration refused", String(e));
 		}
 	}
 	transceiver(e) {
@@ -10103,7 +10178,13 @@ var Rv = class {
 	}
 	async limitAudio() {
 		let e = this.sender("microphone"), t = e?.getParameters(), n = t?.encodings?.[0], { maxBitrate: r } = this.audioLimit;
-		e && t && n && n.maxBitrate !== r && (D("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => D("setParameters refused", String(e))));
+		e && t && n && n.maxBitrate !== r && (E("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => E("setParameters refused", String(e))));
+	}
+	async watchCamera() {
+		for (; this.pc.signalingState !== "closed";) {
+			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && ct(r.values(), t);
+			i?.height !== this.reducedCamera?.height && (this.reducedCamera = i, this.after(() => this.tune("camera"))), await new Promise((e) => setTimeout(e, my));
+		}
 	}
 	async tune(e) {
 		let t = this.sender(e);
@@ -10111,25 +10192,24 @@ var Rv = class {
 		if (!t || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = et(e, r.length, {
+		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = ot(e, r.length, {
 			width: i,
 			height: a
-		}, o);
-		for (let e of s) e.maxBitrate = Math.min(e.maxBitrate, (t.track && Xe.get(t.track)) ?? Infinity);
+		}, o, nt.get(t.track));
 		r.forEach((e, t) => Object.assign(e, s[t]));
 		let c = this.hooks.modeFor(e);
 		c && r.length === 1 && Object.assign(r[0], { scalabilityMode: c }), e === "screen" && (n.degradationPreference = "maintain-resolution");
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			D("setParameters refused", String(e));
+			E("setParameters refused", String(e));
 		}
 	}
 	after(e) {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, ey = 12e3, ty = 5e3, ny = 6, ry = class {
+}, gy = 12e3, _y = 5e3, vy = 6, yy = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -10143,7 +10223,7 @@ var Rv = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(ey);
+				this.wasConnected || this.later(gy);
 				break;
 			case "connected":
 			case "completed":
@@ -10166,26 +10246,26 @@ var Rv = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, D("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(ty);
+		this.asking || this.stopped || (this.asking = !0, E("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
+			this.asking = !1, this.connected || this.later(_y);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > ny ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > vy ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, iy = {
+}, by = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, ay = 200, oy = 1e3, sy = 16;
-function cy(e, t) {
+}, xy = 200, Sy = 1e3, Cy = 16;
+function wy(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? iy);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? by);
 	return n;
 }
-var ly = class {
+var Ty = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -10201,7 +10281,7 @@ var ly = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + ay - performance.now() : ay);
+		this.schedule(n ? this.sentAt + xy - performance.now() : xy);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -10209,7 +10289,7 @@ var ly = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = uy(t, n), i = this.told.get(t);
+			let r = Ey(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -10221,21 +10301,21 @@ var ly = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += ru.tracksPerRequest) {
-			let n = e.slice(t, t + ru.tracksPerRequest);
+		for (let t = 0; t < e.length; t += uu.tracksPerRequest) {
+			let n = e.slice(t, t + uu.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, u(e)));
 		}
 	}
 	failed(e, t) {
-		if (D("view failed", t.code), t.code !== "session_gone") {
+		if (E("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || oy);
+			this.schedule(t.retryAfterMs || Sy);
 		}
 	}
 };
-function uy(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / sy) * sy, ru.viewPixels), a = {
+function Ey(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Cy) * Cy, uu.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -10243,7 +10323,7 @@ function uy(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var dy = {
+var Dy = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -10252,7 +10332,7 @@ var dy = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, fy = 1, py = 4e3, my = 3e5, hy = 3, gy = /* @__PURE__ */ new Set([
+}, Oy = 1, ky = 4e3, Ay = 3e5, jy = 3, My = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -10267,11 +10347,11 @@ var dy = {
 	"e2ee_unsupported",
 	"e2ee_downgrade",
 	"no_webrtc"
-]), _y = 6, vy = 2, yy = 5e3, by = 1500, xy = 500, Sy = (e) => new Promise((t) => setTimeout(t, e)), Cy = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", wy = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), Ny = 6, Py = 2, Fy = 5e3, Iy = 1500, Ly = 500, Ry = 600, zy = (e) => new Promise((t) => setTimeout(t, e)), By = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Vy = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), Ty = ({ message: e }) => e.includes("database is unavailable"), Ey = class {
+].includes(e), Hy = ({ message: e }) => e.includes("database is unavailable"), Uy = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	store;
@@ -10288,6 +10368,7 @@ var dy = {
 	plain = null;
 	stopReporting = () => {};
 	recovery = null;
+	packets = null;
 	views = null;
 	sizes = /* @__PURE__ */ new Map();
 	subscribed = /* @__PURE__ */ new Set();
@@ -10303,7 +10384,7 @@ var dy = {
 	accountRejoin = -1;
 	stay = 0;
 	constructor(e, t, n, r, i) {
-		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new zt(e, r.asksConsent);
+		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new qt(e, r.asksConsent);
 	}
 	get peer() {
 		return this.peerNow;
@@ -10316,16 +10397,16 @@ var dy = {
 		for (let i = this.entry.pass(n) || (t === this.automaticStay ? this.lastPass : ""), a = 0, o = 0;;) {
 			let n = Date.now();
 			try {
-				await this.openSession(i, o > 0 ? xv : void 0), r && this.endCountDown(t);
+				await this.openSession(i, o > 0 ? Av : void 0), r && this.endCountDown(t);
 				return;
 			} catch (s) {
 				if (t !== this.stay) throw new l("interrupted");
 				let c = u(s);
-				if (e && wy(c) && Ty(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
+				if (e && Vy(c) && Hy(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
 				else if (c.code === "lobby") i = await this.knock();
-				else if (Cy(c) && a++ < _y) await Sy(Math.max(c.retryAfterMs, Iv(a, Math.random)));
-				else if (e && wy(c)) await this.countDown(c);
-				else if (c.code === "network" && Date.now() - n > yy && o++ < vy) D("join timed out");
+				else if (By(c) && a++ < Ny) await zy(Math.max(c.retryAfterMs, Kv(a, Math.random)));
+				else if (e && Vy(c)) await this.countDown(c);
+				else if (c.code === "network" && Date.now() - n > Fy && o++ < Py) E("join timed out");
 				else throw s;
 			}
 			if (t !== this.stay) throw new l("interrupted");
@@ -10336,8 +10417,8 @@ var dy = {
 		for (let t = r - Date.now(); t > 0 && n === this.stay; t = r - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(t / 1e3),
-			awaitsDatabase: Ty(e)
-		}), await Sy(t % 1e3 || 1e3);
+			awaitsDatabase: Hy(e)
+		}), await zy(t % 1e3 || 1e3);
 		t || this.endCountDown(n);
 	}
 	endCountDown(e) {
@@ -10347,9 +10428,9 @@ var dy = {
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Hv(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Qv(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? fy : void 0,
+			e2ee: this.encrypts ? Oy : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -10374,10 +10455,10 @@ var dy = {
 		if (!globalThis.RTCPeerConnection) throw new l("no_webrtc");
 		let n = this.stay, { room: r, name: i } = this.store.get(), a = await this.entry.token(r, i);
 		n === this.accountRejoin && n === this.stay && this.hooks.isRevoked?.() && this.over("removed", "signed-out"), n === this.stay && this.publishing.applyToken(a);
-		let [o, s] = await Promise.all([this.publishing.publications(), cv()]);
+		let [o, s] = await Promise.all([this.publishing.publications(), hv()]);
 		if (n !== this.stay) throw new l("interrupted");
 		if (!s && this.store.get().encryption.pin) throw new l("e2ee_unsupported");
-		let c = (e) => this.signaling === d && this.event(e), d = new Rv(this.entry.socket, {
+		let c = (e) => this.signaling === d && this.event(e), d = new Jv(this.entry.socket, {
 			joined: (e) => this.joined(d, e, o, s),
 			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, c),
 			status: (e) => this.signaling === d && this.status(e),
@@ -10394,11 +10475,12 @@ var dy = {
 			...e && { pass: e },
 			...n === this.automaticStay && { rejoin: !0 },
 			...s && {
-				e2ee: fy,
+				e2ee: Oy,
 				features: [
-					...xt,
+					...kt,
 					"call-resumption",
-					"viewers-2"
+					"viewers-2",
+					...Ze() ? ["av1"] : []
 				]
 			}
 		}, t).catch((e) => {
@@ -10414,7 +10496,7 @@ var dy = {
 	async ask(e, t) {
 		let n = this.encryption?.text ?? this.plain;
 		if (!n) throw new l("session_gone");
-		let r = this.encryption?.telephones, [i, a] = mt({
+		let r = this.encryption?.telephones, [i, a] = St({
 			type: e,
 			...t
 		}, this.store.get().knocks);
@@ -10448,11 +10530,11 @@ var dy = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + ru.tracksPerRequest),
+				knocks: i.slice(a, a + uu.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += ru.tracksPerRequest) < i.length);
+		while ((a += uu.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -10476,7 +10558,7 @@ var dy = {
 		await this.ask("chat", {
 			text: e,
 			everywhere: t,
-			archivable: ht(this.store.get())
+			archivable: Ct(this.store.get())
 		});
 	}
 	async editLine(e, t) {
@@ -10517,11 +10599,11 @@ var dy = {
 	}
 	async sendFileKey(e, t, n) {
 		if (!this.encryption) throw new l("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, dv(t), n);
+		let r = await this.encryption.connectors.seal(e, vv(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
-			sealed: C(r)
+			sealed: S(r)
 		});
 	}
 	async stopRecording() {
@@ -10549,12 +10631,12 @@ var dy = {
 	joined(e, t, n, r) {
 		if (this.signaling !== e) return;
 		let i = t.encryption;
-		if (Wt(i ? Kt(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
-		D("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new ly((t) => e.request("view", { views: t })), this.inVain++;
-		let a = new ry({
-			restart: () => e.request("restart", {}),
+		if (Qt(i ? en(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
+		E("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Ty((t) => e.request("view", { views: t })), this.inVain++;
+		let a = new yy({
+			restart: () => (e.checkPath(), e.request("restart", {})),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < hy ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < jy ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && ["new", "connecting"].includes(c.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -10564,23 +10646,23 @@ var dy = {
 			}
 		});
 		this.encryption = r && i ? this.encrypt(e, r, t) : null;
-		let o = this.encryption ? null : new Pt(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new $v(t.iceServers, {
+		let o = this.encryption ? null : new Ht(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new hy(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => s(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && a.ice(e),
-			serverMoved: () => e.probe(xy),
+			serverMoved: () => e.probe(Ly),
 			failed: () => a.server("failed")
 		});
-		this.recovery = a, this.peerNow = c, this.plain = o, this.stopReporting = uv(this.store, (t, n) => e.request(t, n));
+		this.recovery = a, this.packets = new ny(), this.packets.watch(c.pc, () => e.checkPath()), this.peerNow = c, this.plain = o, this.stopReporting = _v(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
 		this.lastPass = t.pass, this.store.dispatch({
 			type: "joined",
 			reply: t
 		}), this.encryption && i ? this.encryption.start(i) : this.store.dispatch({
 			type: "encryption",
-			update: tn(i)
+			update: un(i)
 		}), o?.start(i ? "client" : "policy", (e) => c.setTrack(e, s(this.publishing.trackFor(e)))), this.publishing.attach({
 			setTrack: (e, t) => c.setTrack(e, s(t)),
 			mute: (t, n) => e.request("mute", {
@@ -10594,7 +10676,7 @@ var dy = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new Ou(t, this.store, n, {
+		return new Fu(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -10602,7 +10684,7 @@ var dy = {
 			entered: this.entry.observeEpochs?.(),
 			unencryptable: (e) => this.publishing.stopUnencryptable(e),
 			failed: (t) => {
-				D("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				E("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			}
 		});
 	}
@@ -10618,23 +10700,23 @@ var dy = {
 				this.counts.offers++, this.answer(e);
 				return;
 			case "media":
-				D("media", e.state), this.recovery?.server(e.state);
+				E("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				D("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				E("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				jn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				zn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && jn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && zn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -10648,11 +10730,11 @@ var dy = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), py);
+				}), ky);
 				return;
 			}
 			case "moved":
-				D("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.playSound();
+				E("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.playSound();
 				break;
 			case "role":
 				this.entry.keep(t.room, this.lastPass = e.pass), e.role === t.role ? this.hooks.linksReset?.() : this.hooks.role(e.role);
@@ -10676,10 +10758,10 @@ var dy = {
 		this.subscribe();
 	}
 	readHistory(e) {
-		qe(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
+		Ye(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => D("no history", u(e).code));
+		}), (e) => E("no history", u(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -10688,36 +10770,36 @@ var dy = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			D("offer", e.number);
+			E("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), D("answered", e.number);
+				}), E("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
 				let n = u(e);
-				D("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				E("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
 	show() {
-		this.views?.show(cy(this.store.get(), this.sizes));
+		this.views?.show(wy(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
 			let e = this.signaling;
 			if (!e || this.encryption?.started === !1) return;
-			let t = new Set((this.entry.selectTracks ?? Nn)(this.store.get()));
+			let t = new Set((this.entry.selectTracks ?? Vn)(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += ru.tracksPerRequest) {
-				let r = n.slice(t, t + ru.tracksPerRequest);
+			for (let t = 0; t < n.length; t += uu.tracksPerRequest) {
+				let r = n.slice(t, t + uu.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
-					if (D("subscribe failed", u(t).code), this.signaling !== e) return;
+					if (E("subscribe failed", u(t).code), this.signaling !== e) return;
 					for (let e of r) this.subscribed.delete(e);
 					let { code: n, retryAfterMs: i } = u(t);
 					(n === "rate_limited" || n === "internal") && setTimeout(() => this.subscribe(), i || 1e3);
@@ -10737,16 +10819,22 @@ var dy = {
 		this.sinks.sync(r);
 	}
 	status(e) {
-		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
-			type: "link",
-			link: "resuming"
-		}), by) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		if (clearTimeout(this.resumeGrace), e === "resuming") {
+			this.resumeGrace = setTimeout(() => this.store.dispatch({
+				type: "link",
+				link: "resuming"
+			}), Iy);
+			return;
+		}
+		this.counts.resumes++;
+		let { packets: t, recovery: n } = this;
+		setTimeout(() => t?.hasStopped && n?.networkChanged(), Ry), this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
-		}), this.hooks.back()));
+		}), this.hooks.back());
 	}
 	lost(e) {
-		switch (D("session lost", e), e) {
+		switch (E("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -10768,8 +10856,8 @@ var dy = {
 			type: "media",
 			media: "connecting"
 		});
-		let o = Date.now() + my;
-		await Sy(e);
+		let o = Date.now() + Ay;
+		await zy(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -10778,14 +10866,14 @@ var dy = {
 			} catch (n) {
 				if (t !== this.stay) return;
 				let r = u(n);
-				if (D("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
+				if (E("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
 				if (r.code === "removed") return this.removed("removed", r.detail);
 				if (r.detail === "replaced") return this.over("replaced");
-				if (gy.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
-				Ty(r) && this.store.dispatch({
+				if (My.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
+				Hy(r) && this.store.dispatch({
 					type: "link",
 					link: "rejoining"
-				}), wy(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await Sy(Math.max(r.retryAfterMs, Fv(e, Math.random)));
+				}), Vy(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await zy(Math.max(r.retryAfterMs, Gv(e, Math.random)));
 			}
 		}
 	}
@@ -10808,12 +10896,12 @@ var dy = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, Dy = {
+}, Wy = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function Oy(e, t) {
-	for (let n of (t && Dy[e]) ?? []) {
+async function Gy(e, t) {
+	for (let n of (t && Wy[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -10834,18 +10922,18 @@ async function Oy(e, t) {
 	return "";
 }
 // src/lib/pageevents.ts
-function ky(e) {
+function Ky(e) {
 	for (let t of [
 		"click",
 		"touchend",
 		"keydown"
 	]) globalThis.addEventListener?.(t, e, { capture: !0 });
 }
-function Ay(e, t) {
+function qy(e, t) {
 	globalThis.document?.addEventListener("visibilitychange", () => document.hidden || e(), { signal: t });
 }
 // src/lib/store.ts
-function jy(e, t) {
+function Jy(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10867,7 +10955,7 @@ function jy(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var My = class {
+var Yy = class {
 	video;
 	live;
 	shown = "";
@@ -10876,20 +10964,20 @@ var My = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), Py(this.video, null), !n)) return;
-		Py(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), Zy(this.video, null), !n)) return;
+		Zy(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function Ny(e, { mode: t }) {
+function Xy(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function Py(e, t) {
+function Zy(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var Fy = class {
+var Qy = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -10967,7 +11055,7 @@ var Fy = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Iy(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = $y(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -10980,7 +11068,7 @@ var Fy = class {
 		this.changed(e);
 	}
 };
-function Iy({ video: e, width: t, height: n }) {
+function $y({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -10991,25 +11079,25 @@ function Iy({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var Ly = {
+var eb = {
 	meeting: !1,
 	call: !1
-}, Ry = !1, zy = null, By = !1;
-function Vy(e, t = "meeting") {
-	Ly[t] !== e && (Ly[t] = e, Ry = Ly.meeting || Ly.call, Hy());
+}, tb = !1, nb = null, rb = !1;
+function ib(e, t = "meeting") {
+	eb[t] !== e && (eb[t] = e, tb = eb.meeting || eb.call, ab());
 }
-async function Hy() {
-	By || (Ry ? zy || document.hidden || !("wakeLock" in navigator) || (By = !0, zy = await navigator.wakeLock.request("screen").catch(() => null), By = !1, zy?.addEventListener("release", () => {
-		zy = null;
-	}), Ry || await Hy()) : (await zy?.release().catch(() => void 0), zy = null));
+async function ab() {
+	rb || (tb ? nb || document.hidden || !("wakeLock" in navigator) || (rb = !0, nb = await navigator.wakeLock.request("screen").catch(() => null), rb = !1, nb?.addEventListener("release", () => {
+		nb = null;
+	}), tb || await ab()) : (await nb?.release().catch(() => void 0), nb = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void Hy());
+globalThis.document?.addEventListener("visibilitychange", () => void ab());
 // src/lib/captions/passages.ts
-var Uy = 330;
-function Wy(e) {
-	return (Tt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
+var ob = 330;
+function sb(e) {
+	return (Nt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var Gy = class {
+var cb = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -11020,7 +11108,7 @@ var Gy = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = Wy(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = sb(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -11032,7 +11120,7 @@ var Gy = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), Uy) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), ob) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -11044,24 +11132,24 @@ var Gy = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function Ky() {
+function lb() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function qy(e) {
-	return await Ky()?.available({
+async function ub(e) {
+	return await lb()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function Jy(e) {
-	return await Ky()?.install({
+async function db(e) {
+	return await lb()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function Yy(e, t, n, r) {
-	let i = Ky();
+function fb(e, t, n, r) {
+	let i = lb();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -11086,16 +11174,16 @@ function Yy(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var Xy = 500, Zy = 3, Qy = 20, $y = 6e4, eb = /* @__PURE__ */ new Set([
+var pb = 500, mb = 3, hb = 20, gb = 6e4, _b = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), tb = (e) => new Promise((t) => setTimeout(t, e)), nb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function rb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), vb = (e) => new Promise((t) => setTimeout(t, e)), yb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function bb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var ib = class {
+var xb = class {
 	context;
 	language;
 	onFailure;
@@ -11107,7 +11195,7 @@ var ib = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, qy(t).then((t) => {
+		this.context = e, this.language = t, this.onFailure = n, ub(t).then((t) => {
 			t !== "available" && this.fail(new l("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
@@ -11120,8 +11208,8 @@ var ib = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		nb(e) && t !== this.announcement.sender && this.announce(t);
-		let n = nb(e) && this.announcement.isAccepted && rb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		yb(e) && t !== this.announcement.sender && this.announce(t);
+		let n = yb(e) && this.announcement.isAccepted && bb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -11136,21 +11224,21 @@ var ib = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && nb(this.context.store.get()) && this.fail(u(e));
+			this.announcement === t && yb(this.context.store.get()) && this.fail(u(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new Gy((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new cb((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let i = tb(Xy << r), a = await Yy(e, this.language, n, (e, n) => {
+			let i = vb(pb << r), a = await fb(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = a ? r + 1 : 0, r === Zy) return this.fail(new l("speech_failed", a));
+			if (t.finish(), r = a ? r + 1 : 0, r === mb) return this.fail(new l("speech_failed", a));
 			await i;
 		}
 	}
@@ -11158,7 +11246,7 @@ var ib = class {
 		let { store: n, room: r } = this.context, i = performance.now(), a = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < $y : a++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < gb : a++ === 0);
 		}, async () => {
 			if (!this.announcement.isAccepted) throw new l("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - i);
@@ -11169,7 +11257,7 @@ var ib = class {
 				language: this.language
 			});
 		}).catch((e) => {
-			D("caption dropped", u(e).code), u(e).code === "forbidden" && this.fail(u(e));
+			E("caption dropped", u(e).code), u(e).code === "forbidden" && this.fail(u(e));
 		});
 	}
 	async repeatRequest(e, t) {
@@ -11178,11 +11266,11 @@ var ib = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = u(e);
-			if (n === Qy || !eb.has(t)) throw e;
-			await tb(Math.max(r, n * 1e3));
+			if (n === hb || !_b.has(t)) throw e;
+			await vb(Math.max(r, n * 1e3));
 		}
 	}
-}, ab = class {
+}, Sb = class {
 	context;
 	own = null;
 	stops = 0;
@@ -11198,26 +11286,26 @@ var ib = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await qy(e) !== "available" && !await Jy(e)) throw new l("speech_unavailable");
-		n === this.stops && (this.own = new ib(this.context, e, t));
+		if (await ub(e) !== "available" && !await db(e)) throw new l("speech_unavailable");
+		n === this.stops && (this.own = new xb(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, ob = "sotto data 1", sb = 6e4, cb = 3e4, lb = 12, ub = 64, db = new TextDecoder("utf-8", {
+}, Cb = "sotto data 1", wb = 6e4, Tb = 3e4, Eb = 12, Db = 64, Ob = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), fb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function pb({ mls: e }, { label: t, sender: n }, r) {
-	return y(v(ob), e.authenticator, x(v(t)), x(v(n)), r);
+}), kb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function Ab({ mls: e }, { label: t, sender: n }, r) {
+	return y(v(Cb), e.authenticator, re(v(t)), re(v(n)), r);
 }
-async function mb(e, t, n) {
+async function jb(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(lb)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, ub), r.subarray(ub)];
-	if (!await va(new Uint8Array(fb(e, t.sender)?.signatureKey ?? []), pb(e, t, a), i)) throw Error("invalid signature");
-	let o = new E(a), [s, c, l] = [
+		iv: n.take(Eb)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, Db), r.subarray(Db)];
+	if (!await Ea(new Uint8Array(kb(e, t.sender)?.signatureKey ?? []), Ab(e, t, a), i)) throw Error("invalid signature");
+	let o = new T(a), [s, c, l] = [
 		o.integer(6),
 		o.bytes16(),
 		o.bytes16()
@@ -11225,20 +11313,20 @@ async function mb(e, t, n) {
 	if (c.length > 128 || o.left > 6e4) throw Error("too large");
 	return {
 		sequence: s,
-		topic: db.decode(c),
-		to: db.decode(l),
+		topic: Ob.decode(c),
+		to: Ob.decode(l),
 		payload: o.take(o.left)
 	};
 }
-var hb = class {
+var Mb = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", v(ob), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", v(Cb), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), cb), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), Tb), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -11249,45 +11337,45 @@ var hb = class {
 		return new Set(Array.from(this.epochs.get(e)?.members.values() ?? [], ({ participant: e }) => e));
 	}
 	isEarly(e) {
-		return e.length >= 4 && new E(e).integer(4) > this.newest;
+		return e.length >= 4 && new T(e).integer(4) > this.newest;
 	}
 	async seal(e, t, { topic: n, to: r, payload: i }) {
 		let a = this.epochs.get(e);
 		if (!a) throw new l("e2ee_no_key");
-		if (r && !fb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
-		let o = y(b(++this.sequence, 6), x(v(n)), x(v(r)), i), s = await a.mls.sign(pb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(lb));
+		if (r && !kb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
+		let o = y(b(++this.sequence, 6), re(v(n)), re(v(r)), i), s = await a.mls.sign(Ab(a, t, o)), c = crypto.getRandomValues(new Uint8Array(Eb));
 		return y(b(e, 4), c, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: c
 		}, a.key, y(s, o))));
 	}
 	async open(e, t) {
-		let n = new E(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
+		let n = new T(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await mb(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await jb(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(fb(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(kb(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, gb = 59e3, _b = 16, vb = 16 << 20, yb = 6e4;
-async function* bb(e) {
+}, Nb = 59e3, Pb = 16, Fb = 16 << 20, Ib = 6e4;
+async function* Lb(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? v(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += gb) yield t.subarray(e, e + gb);
+			for (let e = 0; e < t.length; e += Nb) yield t.subarray(e, e + Nb);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var xb = class {
+var Rb = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= _b;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= Pb;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new l("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -11298,7 +11386,7 @@ var xb = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: vb }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: Fb }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -11313,7 +11401,7 @@ var xb = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), yb);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), Ib);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new l("interrupted", t)), this.remove(e);
@@ -11321,35 +11409,35 @@ var xb = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, Sb = 8, Cb = new TextDecoder("utf-8", { ignoreBOM: !0 }), wb = () => crypto.getRandomValues(new Uint8Array(Sb));
-function Tb(e) {
+}, zb = 8, Bb = new TextDecoder("utf-8", { ignoreBOM: !0 }), Vb = () => crypto.getRandomValues(new Uint8Array(zb));
+function Hb(e) {
 	let t = v(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new l("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
-	return x(t);
+	return re(t);
 }
-function Eb(e, t) {
+function Ub(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? v(e) : new Uint8Array(e);
 	if (n.length > t) throw new l("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function Db(e, t) {
+function Wb(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function Ob(e, t, n) {
+function Gb(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var kb = class {
+var Kb = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new xb();
+	streams = new Rb();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -11363,10 +11451,10 @@ var kb = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		Db(n, i), Tb(e), await this.channels.send({
+		Wb(n, i), Hb(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: Eb(t, sb)
+			payload: Ub(t, wb)
 		}, r);
 	}
 	flush() {
@@ -11381,10 +11469,10 @@ var kb = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new l("bad_request", "a request needs a recipient");
-		let i = wb(), a = y(i, Tb(t), Eb(n, gb)), o;
+		let i = Vb(), a = y(i, Hb(t), Ub(n, Nb)), o;
 		try {
 			return await new Promise((n, s) => {
-				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + re(i), (e, r) => {
+				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + ie(i), (e, r) => {
 					e === "not_found" ? s(new l(e, `the recipient has no handler for ${t}`)) : e ? s(new l("internal", `the recipient's handler for ${t} failed`)) : n(r);
 				}), this.channels.send({
 					topic: "sotto.request",
@@ -11393,23 +11481,23 @@ var kb = class {
 				}).catch(s);
 			});
 		} finally {
-			clearTimeout(o), this.pending.delete(e + re(i));
+			clearTimeout(o), this.pending.delete(e + ie(i));
 		}
 	}
 	onRequest(e, t) {
-		return Ob(this.requestHandlers, e, t);
+		return Gb(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		Db(n, r);
-		let i = wb(), a = (e, ...t) => this.channels.send({
+		Wb(n, r);
+		let i = Vb(), a = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: y(i, ...t)
 		});
-		await a("stream", Tb(e), Eb(t instanceof File ? t.name : "", gb));
+		await a("stream", Hb(e), Ub(t instanceof File ? t.name : "", Nb));
 		let { interruptions: o } = this.channels, s = 0;
 		try {
-			for await (let e of bb(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
+			for await (let e of Lb(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
 			if (this.channels.interruptions !== o) throw new l("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw a("chunk", b(s + 1, 4)).catch(() => void 0), e;
@@ -11417,7 +11505,7 @@ var kb = class {
 		await a("chunk", b(s, 4));
 	}
 	onStream(e, t) {
-		return Ob(this.streamHandlers, e, t);
+		return Gb(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -11425,13 +11513,13 @@ var kb = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new E(r), a = i.take(Sb);
-		if (t === "sotto.chunk") return this.streams.append(n, re(a), i.integer(4), i.take(i.left));
-		let [o, s] = [Cb.decode(i.bytes16()), Cb.decode(i.take(i.left))];
-		t === "sotto.response" && this.pending.get(n + re(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
+		let i = new T(r), a = i.take(zb);
+		if (t === "sotto.chunk") return this.streams.append(n, ie(a), i.integer(4), i.take(i.left));
+		let [o, s] = [Bb.decode(i.bytes16()), Bb.decode(i.take(i.left))];
+		t === "sotto.response" && this.pending.get(n + ie(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
-		let l = this.streams.open(n, re(a));
+		let l = this.streams.open(n, ie(a));
 		queueMicrotask(() => c({
 			from: n,
 			name: s,
@@ -11441,26 +11529,26 @@ var kb = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = Eb(await i?.(r, e) ?? "", gb);
+			o = Ub(await i?.(r, e) ?? "", Nb);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
 		await this.channels.send({
 			topic: "sotto.response",
 			to: e,
-			payload: y(t, x(v(a)), o)
+			payload: y(t, re(v(a)), o)
 		}).catch(() => void 0);
 	}
-}, Ab = {
+}, qb = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, jb = 262144, Mb = 16 << 20, Nb = 15e3, Pb = 1e4, Fb = 20;
-function Ib(e) {
+}, Jb = 262144, Yb = 16 << 20, Xb = 15e3, Zb = 1e4, Qb = 20;
+function $b(e) {
 	return new Promise((t) => {
-		setTimeout(t, Fb), e && (e.onbufferedamountlow = t);
+		setTimeout(t, Qb), e && (e.onbufferedamountlow = t);
 	});
 }
-var Lb = class {
+var ex = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -11477,7 +11565,7 @@ var Lb = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new hb();
+		let e = this.cipher = new Mb();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -11490,22 +11578,22 @@ var Lb = class {
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? Ab.lossy : Ab.reliable, r = performance.now() + Nb, i = t ? 0 : performance.now() + Pb;
+		let n = t ? qb.lossy : qb.reliable, r = performance.now() + Xb, i = t ? 0 : performance.now() + Zb;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < i);) {
 				if (performance.now() > r) throw new l("network", "the data channel was not writable within 15 seconds");
-				await Ib(this.channels.get(n));
+				await $b(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
 		let { interruptions: e } = this;
-		return this.enqueue(Ab.reliable, async () => {
-			let t = this.channels.get(Ab.reliable), { peer: n } = this.room, r = performance.now() + Nb;
+		return this.enqueue(qb.reliable, async () => {
+			let t = this.channels.get(qb.reliable), { peer: n } = this.room, r = performance.now() + Xb;
 			if (t) {
 				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
 					if (performance.now() > r) throw new l("network", "the server did not take the queued data within 15 seconds");
-					await Ib();
+					await $b();
 				}
 				if (!n || this.room.peer !== n) throw new l("session_gone");
 				if (this.interruptions !== e) throw new l("interrupted", "a failover may have lost queued data");
@@ -11529,8 +11617,8 @@ var Lb = class {
 		if (o.policy === "off") throw new l("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!s) throw new l("e2ee_unsupported");
 		let c = this.obtainChannel(e);
-		if (c?.readyState !== "open" || c.bufferedAmount > jb) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(ob);
+		if (c?.readyState !== "open" || c.bufferedAmount > Jb) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(Cb);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new l("e2ee_consent");
 		if (n && this.hasJoiningRecipient(s, u, t.to)) return !1;
 		let f = await s.seal(u, {
@@ -11543,18 +11631,18 @@ var Lb = class {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === Ab.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = jb / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === qb.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = Jb / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + Pb, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await Ib();
+		let n = performance.now() + Zb, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await $b();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(Ab).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(qb).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await Ib();
+			for (; t.isEarly(e) && performance.now() < i;) await $b();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -11567,17 +11655,17 @@ var Lb = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(Ab.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > Mb) {
+		n.startsWith(qb.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > Yb) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + Nb;
+			let t = performance.now() + Xb;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, Rb = class {
+}, tx = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -11585,20 +11673,20 @@ var Lb = class {
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Ls(e), Is(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Ws(e), Us(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), Vs(r);
+		this.oHash.update(r), Js(r);
 	}
 	update(e) {
-		return Rs(this), this.iHash.update(e), this;
+		return Gs(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Rs(this), Is(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Gs(this), Us(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -11615,31 +11703,31 @@ var Lb = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, zb = (e, t, n) => new Rb(e, t).update(n).digest();
-zb.create = (e, t) => new Rb(e, t);
+}, nx = (e, t, n) => new tx(e, t).update(n).digest();
+nx.create = (e, t) => new tx(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function Bb(e, t, n) {
-	return Ls(e), n === void 0 && (n = new Uint8Array(e.outputLen)), zb(e, n, t);
+function rx(e, t, n) {
+	return Ws(e), n === void 0 && (n = new Uint8Array(e.outputLen)), nx(e, n, t);
 }
-var Vb = /* @__PURE__ */ Uint8Array.of(0), Hb = /* @__PURE__ */ Uint8Array.of();
-function Ub(e, t, n, r = 32) {
-	Ls(e), Fs(r, "length");
+var ix = /* @__PURE__ */ Uint8Array.of(0), ax = /* @__PURE__ */ Uint8Array.of();
+function ox(e, t, n, r = 32) {
+	Ws(e), Hs(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Hb : Is(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = zb.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Vb[0] = e + 1, c.update(e === 0 ? Hb : l).update(n).update(Vb).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Vs(l, Vb), o.slice(0, r);
+	n === void 0 ? n = ax : Us(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = nx.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) ix[0] = e + 1, c.update(e === 0 ? ax : l).update(n).update(ix).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Js(l, ix), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Wb(e, t, n) {
+function sx(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Gb(e, t, n) {
+function cx(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Kb = class {
+var lx = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -11651,27 +11739,27 @@ var Kb = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Hs(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Ys(this.buffer);
 	}
 	update(e) {
-		Rs(this), Is(e);
+		Gs(this), Us(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = Hs(e);
+				let t = Ys(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Rs(this), zs(e, this), this.finished = !0;
+		Gs(this), Ks(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, Vs(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, Js(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = Hs(e), s = this.outputLen;
+		let o = Ys(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -11691,7 +11779,7 @@ var Kb = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, qb = /* @__PURE__ */ Uint32Array.from([
+}, ux = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -11700,7 +11788,7 @@ var Kb = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Jb = /* @__PURE__ */ Uint32Array.from([
+]), dx = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -11765,7 +11853,7 @@ var Kb = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), Yb = /* @__PURE__ */ new Uint32Array(64), Xb = class extends Kb {
+]), fx = /* @__PURE__ */ new Uint32Array(64), px = class extends lx {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -11786,112 +11874,112 @@ var Kb = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Yb[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) fx[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Yb[e - 15], n = Yb[e - 2], r = Us(t, 7) ^ Us(t, 18) ^ t >>> 3, i = Us(n, 17) ^ Us(n, 19) ^ n >>> 10;
-			Yb[e] = i + Yb[e - 7] + r + Yb[e - 16] | 0;
+			let t = fx[e - 15], n = fx[e - 2], r = Xs(t, 7) ^ Xs(t, 18) ^ t >>> 3, i = Xs(n, 17) ^ Xs(n, 19) ^ n >>> 10;
+			fx[e] = i + fx[e - 7] + r + fx[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Us(o, 6) ^ Us(o, 11) ^ Us(o, 25), u = l + t + Wb(o, s, c) + Jb[e] + Yb[e] | 0, d = (Us(n, 2) ^ Us(n, 13) ^ Us(n, 22)) + Gb(n, r, i) | 0;
+			let t = Xs(o, 6) ^ Xs(o, 11) ^ Xs(o, 25), u = l + t + sx(o, s, c) + dx[e] + fx[e] | 0, d = (Xs(n, 2) ^ Xs(n, 13) ^ Xs(n, 22)) + cx(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Vs(Yb);
+		Js(fx);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), Vs(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), Js(this.buffer);
 	}
-}, Zb = class extends Xb {
-	A = qb[0] | 0;
-	B = qb[1] | 0;
-	C = qb[2] | 0;
-	D = qb[3] | 0;
-	E = qb[4] | 0;
-	F = qb[5] | 0;
-	G = qb[6] | 0;
-	H = qb[7] | 0;
+}, mx = class extends px {
+	A = ux[0] | 0;
+	B = ux[1] | 0;
+	C = ux[2] | 0;
+	D = ux[3] | 0;
+	E = ux[4] | 0;
+	F = ux[5] | 0;
+	G = ux[6] | 0;
+	H = ux[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Qb = /* @__PURE__ */ Js(() => new Zb(), /* @__PURE__ */ Ys(1)), { subtle: $b } = crypto, ex = {
+}, hx = /* @__PURE__ */ tc(() => new mx(), /* @__PURE__ */ nc(1)), { subtle: gx } = crypto, _x = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, tx = {
+}, vx = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, nx = 1, rx = 204800, ix = 7948800, ax = 16, ox = 25, sx = 16, cx = (e, t) => v(`sotto ${e} 1 ${t}`), lx = b(0, 1);
-async function ux(e, t, n) {
-	let r = new E(t);
-	if (r.integer(1) !== ex.identity) throw T();
+}, yx = 1, bx = 204800, xx = 7948800, Sx = 16, Cx = 25, wx = 16, Tx = (e, t) => v(`sotto ${e} 1 ${t}`), Ex = b(0, 1);
+async function Dx(e, t, n) {
+	let r = new T(t);
+	if (r.integer(1) !== _x.identity) throw w();
 	let i = r.bytes16(), a = r.integer(1);
-	if (a < 1 || a > 5) throw T();
+	if (a < 1 || a > 5) throw w();
 	let o = Array.from({ length: a }, () => r.bytes16()), s = r.bytes16();
 	r.end();
-	let c = await vs(o, e.roots, n);
+	let c = await Ts(o, e.roots, n);
 	if (!c?.names.includes(e.domain)) throw new l("untrusted", "certificate not trusted for the domain");
-	if (!await hs(c, y(cx(e.service, "identity"), lx, i), s)) throw new l("untrusted", "invalid identity signature");
-	let u = new E(i);
-	if (u.integer(1) !== nx) throw T();
+	if (!await Ss(c, y(Tx(e.service, "identity"), Ex, i), s)) throw new l("untrusted", "invalid identity signature");
+	let u = new T(i);
+	if (u.integer(1) !== yx) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw T();
+		if (m.has(e)) throw w();
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new l("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > ix) throw new l("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > xx) throw new l("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await ie(i),
+		hash: await ae(i),
 		until: p * 1e3,
 		keys: m,
 		chain: o
 	};
 }
-async function dx(e) {
-	if (e.keys.has(1) && await kc()) return {
+async function Ox(e) {
+	if (e.keys.has(1) && await Ic()) return {
 		suite: 1,
-		kem: Tc
+		kem: Mc
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: bc
+		kem: Dc
 	};
 	throw new l("untrusted", "no common cipher suite");
 }
-async function fx(e, t, n) {
-	let r = await n.generate(), i = y(b(ex.open, 1), b(nx, 1), b(t, 2), e.hash), { enc: a, context: o } = await xs(n, ys, e.keys.get(t), y(cx(e.service, "open"), lx, i)), s = y(i, x(a), x(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function kx(e, t, n) {
+	let r = await n.generate(), i = y(b(_x.open, 1), b(yx, 1), b(t, 2), e.hash), { enc: a, context: o } = await Os(n, Es, e.keys.get(t), y(Tx(e.service, "open"), Ex, i)), s = y(i, re(a), re(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => px(e.service, n, r, c, s, t)
+		finish: (t) => Ax(e.service, n, r, c, s, t)
 	};
 }
-async function px(e, t, n, r, i, a) {
-	let o = new E(a);
-	if (o.integer(1) !== ex.accept) throw T();
-	let s = o.take(ax), c = o.bytes16(), u = o.take(32);
+async function Ax(e, t, n, r, i, a) {
+	let o = new T(a);
+	if (o.integer(1) !== _x.accept) throw w();
+	let s = o.take(Sx), c = o.bytes16(), u = o.take(32);
 	o.end();
-	let d = await mx(e, r, await (await Ss(t, bs, n, c, y(cx(e, "accept"), lx, await ie(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
-	if (!S(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
-	return new hx(e, s, d.binding, d.toService, d.toClient);
+	let d = await jx(e, r, await (await ks(t, Ds, n, c, y(Tx(e, "accept"), Ex, await ae(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
+	if (!x(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
+	return new Mx(e, s, d.binding, d.toService, d.toClient);
 }
-async function mx(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ie(y(cx(e, "transcript"), lx, ...a)), s = Bb(Qb, n, t);
+async function jx(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ae(y(Tx(e, "transcript"), Ex, ...a)), s = rx(hx, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Ub(Qb, s, y(cx(e, t), lx, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await $b.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => ox(hx, s, y(Tx(e, t), Ex, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await gx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -11904,7 +11992,7 @@ async function mx(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var hx = class {
+var Mx = class {
 	id;
 	binding;
 	service;
@@ -11916,17 +12004,17 @@ var hx = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(ex.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + sx > rx) throw new l("too_large");
-		return y(t, new Uint8Array(await $b.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(_x.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + wx > bx) throw new l("too_large");
+		return y(t, new Uint8Array(await gx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, ox);
-		if (!S(t, y(b(ex.data, 1), this.id, b(this.came++, 8)))) throw T();
+		let t = e.slice(0, Cx);
+		if (!x(t, y(b(_x.data, 1), this.id, b(this.came++, 8)))) throw w();
 		try {
-			return new Uint8Array(await $b.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(ox)));
+			return new Uint8Array(await gx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Cx)));
 		} catch {
-			throw T();
+			throw w();
 		}
 	}
 	parameters(e, t, n) {
@@ -11936,21 +12024,21 @@ var hx = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(cx(this.service, "frame"), lx, b(e, 1), n)
+			additionalData: y(Tx(this.service, "frame"), Ex, b(e, 1), n)
 		};
 	}
 };
-function gx(e) {
+function Nx(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var _x = 2e4, vx = 6e4, yx = 33e5, bx = class extends l {
+var Px = 2e4, Fx = 6e4, Ix = 33e5, Lx = class extends l {
 	reason;
 	constructor(e) {
-		super(e === tx.busy ? "busy" : e === tx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === vx.busy ? "busy" : e === vx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, xx = class {
+}, Rx = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -11978,7 +12066,7 @@ var _x = 2e4, vx = 6e4, yx = 33e5, bx = class extends l {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === ex.reset) throw new bx(t[t.length - 1] ?? 0);
+		if (t[0] === _x.reset) throw new Lx(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new l("sealed", "unexpected frame type");
 		return t;
 	}
@@ -11989,7 +12077,7 @@ var _x = 2e4, vx = 6e4, yx = 33e5, bx = class extends l {
 	close() {
 		this.socket.close();
 	}
-}, Sx = class {
+}, zx = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -12003,7 +12091,7 @@ var _x = 2e4, vx = 6e4, yx = 33e5, bx = class extends l {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < yx;
+		return !this.over && Date.now() - this.since < Ix;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -12011,7 +12099,7 @@ var _x = 2e4, vx = 6e4, yx = 33e5, bx = class extends l {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(gx(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Nx(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -12022,14 +12110,14 @@ var _x = 2e4, vx = 6e4, yx = 33e5, bx = class extends l {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(ex.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), vx));
+				let e = await this.session.open(await this.frames.expect(_x.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), Fx));
 			}
 		} catch (e) {
 			this.end(e instanceof l ? e : new l("sealed", String(e)));
 		}
 	}
-}, Cx = class {
+}, Bx = class {
 	way;
 	peer = null;
 	line = null;
@@ -12050,11 +12138,11 @@ var _x = 2e4, vx = 6e4, yx = 33e5, bx = class extends l {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + _x;
+		let n = Date.now() + Px;
 		for (let r = 0;; r++) {
-			let i = await Tx(n, this.open()), a = i.received;
+			let i = await Hx(n, this.open()), a = i.received;
 			try {
-				return await Tx(n, i.ask(typeof e == "function" ? await e() : e));
+				return await Hx(n, i.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof l && e.code === "network" && i.received === a && i.end(new l("interrupted", "no response")), !t || r > 0 || !(e instanceof l) || e.code !== "interrupted") throw e;
 			}
@@ -12071,33 +12159,33 @@ var _x = 2e4, vx = 6e4, yx = 33e5, bx = class extends l {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof bx) || t.reason !== tx.identity || e > 0) throw t;
+			if (!(t instanceof Lx) || t.reason !== vx.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new xx(o);
-			await Tx(Date.now() + _x, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([ex.identify])), this.peer = await ux(n, await e.expect(ex.identity), Date.now()));
-			let { suite: t, kem: a } = await dx(this.peer), s = await fx(this.peer, t, a);
+			let e = new Rx(o);
+			await Hx(Date.now() + Px, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([_x.identify])), this.peer = await Dx(n, await e.expect(_x.identity), Date.now()));
+			let { suite: t, kem: a } = await Ox(this.peer), s = await kx(this.peer, t, a);
 			e.send(s.frame);
-			let c = new Sx(e, await s.finish(await e.expect(ex.accept)), i);
+			let c = new zx(e, await s.finish(await e.expect(_x.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function wx(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new xx(n(e, t));
+async function Vx(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new Rx(n(e, t));
 	try {
-		return await Tx(Date.now() + _x, r.opened().then(() => (r.send(new Uint8Array([ex.identify])), r.expect(ex.identity))));
+		return await Hx(Date.now() + Px, r.opened().then(() => (r.send(new Uint8Array([_x.identify])), r.expect(_x.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function Tx(e, t) {
+async function Hx(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new l("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -12108,15 +12196,15 @@ async function Tx(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function Ex(e) {
+function Ux(e) {
 	return e.startsWith("b_");
 }
-var Dx = class extends l {}, Ox = class {
+var Wx = class extends l {}, Gx = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Cx({
+		this.domain = e.domain, this.asking = new Bx({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -12134,9 +12222,9 @@ var Dx = class extends l {}, Ox = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw kx(r);
+			throw Kx(r);
 		}
-		throw kx({
+		throw Kx({
 			status: r,
 			headers: i,
 			body: a
@@ -12150,16 +12238,16 @@ var Dx = class extends l {}, Ox = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = vl());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Tl());
 		let s = await this.asking.ask(async () => {
-			let a = r && await _l(r, {
+			let a = r && await wl(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: vl(),
+				id: Tl(),
 				method: e,
 				path: t,
 				headers: {
@@ -12176,37 +12264,37 @@ var Dx = class extends l {}, Ox = class {
 		};
 	}
 };
-function kx({ headers: e, body: t }) {
+function Kx({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: i = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new Dx(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new Wx(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var Ax = 16, jx = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => C((await ie(y(v(e), b(0, 1), t))).subarray(0, Ax))));
-async function Mx(e) {
-	return (await jx(e)).join(".");
+var qx = 16, Jx = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await ae(y(v(e), b(0, 1), t))).subarray(0, qx))));
+async function Yx(e) {
+	return (await Jx(e)).join(".");
 }
-function Nx(e) {
-	return Px(e, async (e, t) => t);
+function Xx(e) {
+	return Zx(e, async (e, t) => t);
 }
-async function Px({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Fx(e, n) : e, c = new Ox(s, r, i);
+async function Zx({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Qx(e, n) : e, c = new Gx(s, r, i);
 	try {
-		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(w(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await Mx(s),
+				fingerprint: await Yx(s),
 				basis: o
 			},
-			keys: n.map(w),
+			keys: n.map(C),
 			clockOffsetMs: r
 		});
 	} finally {
 		c.close();
 	}
 }
-async function Fx(e, t) {
-	let n = await jx(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function Qx(e, t) {
+	let n = await Jx(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new l("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -12214,12 +12302,12 @@ async function Fx(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function Ix(e) {
-	let t = await Lx(e);
+async function $x(e) {
+	let t = await eS(e);
 	if (t?.pin === "differs") throw new l("identity_changed");
 	return t?.service ?? null;
 }
-async function Lx(e) {
+async function eS(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -12232,15 +12320,15 @@ async function Lx(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new l("network", `status ${t.status}`);
-	return Rx(zx(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	return tS(nS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function Rx(e, t) {
+async function tS(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await Vx(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await iS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -12254,30 +12342,30 @@ async function Rx(e, t) {
 		pinned: i
 	};
 }
-function zx(e) {
+function nS(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new l("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => w(String(e)))
+		roots: n.map((e) => C(String(e)))
 	};
 }
-function Bx(e, t) {
-	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => S(e, t)));
+function rS(e, t) {
+	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
 }
-async function Vx({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => Hx(await ie(e))))];
+async function iS({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => aS(await ae(e))))];
 }
-function Hx(e) {
-	return re(e).toUpperCase().replace(/..(?=.)/g, "$&:");
+function aS(e) {
+	return ie(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function Ux(e, t) {
-	let n = await Px(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function oS(e, t) {
+	let n = await Zx(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: i } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!i) throw new l("no_keys");
 		return {
-			...zx(i),
+			...nS(i),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -12285,10 +12373,10 @@ async function Ux(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await wx(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await Vx(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await ux({
+			chain: (await Dx({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -12299,9 +12387,9 @@ async function Ux(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function Wx(e, t) {
+function sS(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await Ix((e, t) => fetch(n + String(e), t));
+		let e = await $x((e, t) => fetch(n + String(e), t));
 		if (!e) throw new l("no_accounts");
 		return {
 			known: e,
@@ -12312,15 +12400,15 @@ function Wx(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => Nx(await r()),
-		fetchKmsTrust: async (e) => Ux(await r(), e)
+		fetchIssuer: async () => Xx(await r()),
+		fetchKmsTrust: async (e) => oS(await r(), e)
 	};
 }
-function Gx(e, t) {
+function cS(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function Kx(e, t = e) {
-	if (e.readyState === "ended") throw new Ne("missing", "the track has ended");
+function lS(e, t = e) {
+	if (e.readyState === "ended") throw new Fe("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
 	let r = setInterval(() => {
@@ -12332,7 +12420,7 @@ function Kx(e, t = e) {
 	}, 100);
 	return n;
 }
-var qx = class extends Fe {
+var uS = class extends Le {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -12345,13 +12433,13 @@ var qx = class extends Fe {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: Kx(r),
+			device: lS(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => Kx(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => lS(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -12363,8 +12451,8 @@ var qx = class extends Fe {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				Gx(e, t.kind);
-				let n = Kx(e, t);
+				cS(e, t.kind);
+				let n = lS(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -12373,31 +12461,31 @@ var qx = class extends Fe {
 				throw i.abort(), n.aborted || reportError(e), e;
 			}
 		}).catch((e) => {
-			throw new Ne("processor", e);
+			throw new Fe("processor", e);
 		});
 	}
 };
 // sdk/src/origin.ts
-function Jx(e) {
+function dS(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof l) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new l("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new l("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/speakerpool.ts
-var Yx = 8, Xx = [], Zx = /* @__PURE__ */ new Set(), Qx = () => Xx.shift() ?? document.createElement("audio");
-function $x(e) {
-	if (Be() === "safari" && Ve()) {
-		for (; e && Xx.length < Yx;) Xx.push(document.createElement("audio"));
-		for (let t of [...Zx, ...Xx]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
+var fS = 8, pS = [], mS = /* @__PURE__ */ new Set(), hS = () => pS.shift() ?? document.createElement("audio");
+function gS(e) {
+	if (He() === "safari" && Ue()) {
+		for (; e && pS.length < fS;) pS.push(document.createElement("audio"));
+		for (let t of [...mS, ...pS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
 	}
 }
-ky(() => $x(Te("speaker")));
+Ky(() => gS(De("speaker")));
 // src/lib/meeting/audio.ts
-var eS = [
+var _S = [
 	523.25,
 	659.25,
 	783.99
-], tS = 1400, nS = 1e3, rS = class {
+], vS = 1400, yS = 1e3, bS = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -12407,7 +12495,7 @@ var eS = [
 		this.holder = e, this.blocked = t;
 	}
 	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), Zx.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), mS.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
 		for (let [t, n] of e) {
 			let e = this.sinks.get(t) ?? this.add(t);
 			this.tracks.get(e) !== n && this.attachTrack(e, n);
@@ -12422,49 +12510,49 @@ var eS = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		$x(e), Ve() && await document.createElement("audio").setSinkId(e), Ee("speaker", e), await Promise.all([...this.sinks.values()].map((e) => aS(e)));
+		gS(e), Ue() && await document.createElement("audio").setSinkId(e), Oe("speaker", e), await Promise.all([...this.sinks.values()].map((e) => SS(e)));
 	}
 	async updateSpeaker() {
-		let e = (await He()).speaker.some((e) => e.id === Te("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => aS(t, e)));
+		let e = (await We()).speaker.some((e) => e.id === De("speaker"));
+		await Promise.all([...this.sinks.values()].map((t) => SS(t, e)));
 	}
-	async chime(e = eS) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = Qx();
-		await aS(r);
+	async chime(e = _S) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = hS();
+		await SS(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, tS)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, vS)), r.srcObject = null, await t.close();
 	}
 	add(e) {
-		let t = Qx();
-		return Zx.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+		let t = hS();
+		return mS.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await aS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await SS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	replayLater(e) {
 		setTimeout(() => {
 			e.paused && this.tracks.get(e)?.readyState === "live" && (document.hidden || this.play(e), e.paused && this.replayLater(e));
-		}, nS);
+		}, yS);
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, iS = /* @__PURE__ */ new WeakMap();
-async function aS(e, t = !0) {
-	if (!Ve()) return;
-	let n = Promise.resolve(iS.get(e)).then(() => {
-		let n = t ? Te("speaker") : "";
+}, xS = /* @__PURE__ */ new WeakMap();
+async function SS(e, t = !0) {
+	if (!Ue()) return;
+	let n = Promise.resolve(xS.get(e)).then(() => {
+		let n = t ? De("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	iS.set(e, n), await n, iS.get(e) !== n && await iS.get(e);
+	xS.set(e, n), await n, xS.get(e) !== n && await xS.get(e);
 }
 // sdk/src/playback.ts
-var oS = (e, t) => `${e}/${t}`, sS = class extends rS {
+var CS = (e, t) => `${e}/${t}`, wS = class extends bS {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -12478,7 +12566,7 @@ var oS = (e, t) => `${e}/${t}`, sS = class extends rS {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, oS(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, CS(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
@@ -12486,7 +12574,7 @@ var oS = (e, t) => `${e}/${t}`, sS = class extends rS {
 	}
 };
 // sdk/src/trackstats.ts
-function cS(e, t) {
+function TS(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -12505,7 +12593,7 @@ function cS(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function lS(e, t) {
+function ES(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -12514,15 +12602,15 @@ function lS(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var uS = [
+var DS = [
 	"microphone",
 	"camera",
 	"screen"
-], dS = 1e3;
-function fS(e, t = [...uS, "screen-audio"]) {
+], OS = 1e3;
+function kS(e, t = [...DS, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var pS = class {
+var AS = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -12531,45 +12619,45 @@ var pS = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: i, publishing: a } = this.parts;
-		fS(e, n ? ["screen"] : uS), Gx(t, e === "microphone" ? "audio" : "video"), n && Gx(n, "audio");
-		for (let t of n ? [e, "screen-audio"] : [e]) if (!qe(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
+		kS(e, n ? ["screen"] : DS), cS(t, e === "microphone" ? "audio" : "video"), n && cS(n, "audio");
+		for (let t of n ? [e, "screen-audio"] : [e]) if (!Ye(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
 		let o = n ? [t, n] : [t];
 		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new l("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		fS(e, uS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		kS(e, DS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		fS(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		kS(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: i } = this.parts;
-		if (fS(t), n && !qe(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
+		if (kS(t), n && !Ye(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
 		let a = this.subscribing.then(async () => {
-			this.subscriptions.set(oS(e, t), n), i.subscribe();
+			this.subscriptions.set(CS(e, t), n), i.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && i.peer && await i.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = a.catch(() => void 0), await a;
 	}
 	setVolume(e, t, n) {
-		if (fS(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(oS(e, t), n), this.parts.playback.applyVolumes();
+		if (kS(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(CS(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		fS(t);
+		kS(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = lS(n, r);
-		await new Promise((e) => setTimeout(e, dS));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? cS(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = ES(n, r);
+		await new Promise((e) => setTimeout(e, OS));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? TS(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = qe(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(oS(e, t)) ?? this.parts.autoSubscribe;
+		let t = Ye(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(CS(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	handleEnded(e) {
@@ -12602,11 +12690,11 @@ var pS = class {
 	}
 };
 // sdk/src/meeting.ts
-async function mS(e) {
-	let t = new hS(e);
+async function jS(e) {
+	let t = new MS(e);
 	return await t.join(), t;
 }
-var hS = class {
+var MS = class {
 	tracks;
 	data;
 	captions;
@@ -12630,7 +12718,7 @@ var hS = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: d, subscribe: f, dispatch: p } = jy(yn(n, "en"), bn);
+		let { get: d, subscribe: f, dispatch: p } = Jy(Dn(n, "en"), On);
 		this.store = {
 			get: d,
 			subscribe: f,
@@ -12638,11 +12726,11 @@ var hS = class {
 		}, p({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new qx((e) => void this.tracks.handleEnded(e));
+		}), this.media = new uS((e) => void this.tracks.handleEnded(e));
 		let m = navigator.mediaCapabilities;
-		this.publishing = new Ye(this.store, this.media, {
+		this.publishing = new tt(this.store, this.media, {
 			codec: s,
-			scalability: Oy(s, m?.encodingInfo.bind(m)),
+			scalability: Gy(s, m?.encodingInfo.bind(m)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -12652,11 +12740,11 @@ var hS = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), ct(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new sS(this.speakers, this.store), this.stay = new Ey(this.store, this.publishing, this.sinks, {
-			socket: De(e),
+		}), gt(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new wS(this.speakers, this.store), this.stay = new Uy(this.store, this.publishing, this.sinks, {
+			socket: ke(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: Wx(e, u),
+			identity: sS(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -12667,31 +12755,31 @@ var hS = class {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, dy), this.tracks = new pS({
+		}, Dy), this.tracks = new AS({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new ab({
+		}), this.captions = new Sb({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.channels = new Lb(this.store, this.stay, a), this.data = new kb(this.channels), f((e) => {
-			this.draw(e), Vy(e.screen === "meeting"), this.emit("change", this);
+		}), this.channels = new ex(this.store, this.stay, a), this.data = new Kb(this.channels), f((e) => {
+			this.draw(e), ib(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new Fy((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new Qy((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
-		Ay(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
+		qy(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(Jx(this.server));
+			await this.stay.enter().catch(dS(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -12737,10 +12825,10 @@ var hS = class {
 		return this.store.get().role;
 	}
 	get participants() {
-		return un(this.store.get());
+		return vn(this.store.get());
 	}
 	get people() {
-		return Mn(this.store.get());
+		return Bn(this.store.get());
 	}
 	get knocks() {
 		return this.store.get().knocks;
@@ -12755,7 +12843,7 @@ var hS = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return _S(this.store.get());
+		return PS(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -12768,16 +12856,16 @@ var hS = class {
 		return this.store.get().own;
 	}
 	set(e, t) {
-		return t && !qe(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
+		return t && !Ye(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
 	}
 	devices() {
-		return He();
+		return We();
 	}
 	async use(e, { id: t }) {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = gS(t, n), i = new My(e, (t) => {
+		let r = NS(t, n), i = new Yy(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -12785,7 +12873,7 @@ var hS = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Fn(this.store.get()), gS(e, t))?.track ?? null;
+		return this.find(Un(this.store.get()), NS(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -12812,7 +12900,7 @@ var hS = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", _S(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", PS(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -12832,10 +12920,10 @@ var hS = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = Fn(e);
+		let t = Un(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(Ny(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(Xy(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -12849,35 +12937,35 @@ var hS = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: hS,
-	Tracks: pS,
-	DataExchange: kb,
-	Captions: ab
+	Meeting: MS,
+	Tracks: AS,
+	DataExchange: Kb,
+	Captions: Sb
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var gS = (e, t) => t === "screen" ? `${e}/screen` : e, _S = ({ link: e, media: t }) => ({
+var NS = (e, t) => t === "screen" ? `${e}/screen` : e, PS = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function vS({ server: e, room: t, hostToken: n }) {
-	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(Jx(e))).hostToken;
+async function FS({ server: e, room: t, hostToken: n }) {
+	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(dS(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var yS = {
+var IS = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, bS = 18e5, xS = class {
+}, LS = 18e5, RS = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < bS || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < LS || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -12892,8 +12980,8 @@ var yS = {
 			at: Date.now()
 		});
 	}
-}, SS = (e) => Math.min(6e4, 1e3 * e / 3);
-function CS(e, t, n = globalThis) {
+}, zS = (e) => Math.min(6e4, 1e3 * e / 3);
+function BS(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -12905,7 +12993,7 @@ function CS(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var wS = 100, TS = 20, ES = class {
+var VS = 100, HS = 20, US = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -12923,7 +13011,7 @@ var wS = 100, TS = 20, ES = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === wS) {
+		if (!this.collecting || this.collecting.uris.length === VS) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -12933,7 +13021,7 @@ var wS = 100, TS = 20, ES = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, TS)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, HS)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -12942,25 +13030,25 @@ var wS = 100, TS = 20, ES = class {
 		}
 	}
 };
-function DS(e, t) {
-	let n = new ES(`kms://${e}/keys/`, async (e) => {
+function WS(e, t) {
+	let n = new US(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function OS(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new ES(n, async (e) => {
+function GS(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new US(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
-			resourceIds: C(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
-		}), i = new Set(re(w(String(n))).match(/.{32}/g));
+			resourceIds: S(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
+		}), i = new Set(ie(C(String(n))).match(/.{32}/g));
 		return new Map(e.filter((e) => i.has(r(e))).map((e) => [e, !0]));
 	});
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var kS = {
+var KS = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -12970,7 +13058,7 @@ var kS = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, AS = class {
+}, qS = class {
 	caller;
 	asking;
 	fetchKey;
@@ -12978,7 +13066,7 @@ var kS = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = OS(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = DS(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Cx({
+		this.caller = n, this.markDirect = GS(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = WS(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Bx({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -12991,16 +13079,16 @@ var kS = {
 		});
 	}
 	async createKeys(e, t) {
-		return FS(await this.ask("create", "/keys", {
+		return QS(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return IS((await this.ask("retrieve", e)).key);
+		return $S((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
-		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = w(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
+		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = C(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
 		return i.fill(0), {
 			resourceUri: n,
 			key: a,
@@ -13008,12 +13096,12 @@ var kS = {
 		};
 	}
 	async bindKey(e, t) {
-		return IS((await this.ask("update", e, { resourceUri: t })).key);
+		return $S((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...MS(t),
+			...YS(t),
 			more: !0
 		}));
 	}
@@ -13026,7 +13114,7 @@ var kS = {
 			after: t
 		} : n);
 		return {
-			...MS(r),
+			...YS(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -13034,7 +13122,7 @@ var kS = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return FS(await this.ask("retrieve", `${e}/keys`, t));
+		return QS(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -13076,13 +13164,13 @@ var kS = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: vl(),
+			requestId: Tl(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new l(n, r);
-		return String(jS(t).output);
+		return String(JS(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -13091,10 +13179,10 @@ var kS = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = MS(e), n = [...t.authorizations];
+		let t = YS(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = MS(e).authorizations;
-			if (n.push(...i), n.length > NS) throw new l("internal", `more than ${NS} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = YS(e).authorizations;
+			if (n.push(...i), n.length > XS) throw new l("internal", `more than ${XS} users`);
 			r = e.more && i.length > 0;
 		}
 		return {
@@ -13119,10 +13207,10 @@ var kS = {
 	}
 	async send(e) {
 		let t = {
-			requestId: vl(),
+			requestId: Tl(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), jS(await this.reach(t))) : jS(n);
+		return n.status === 499 ? (this.asking.close(), JS(await this.reach(t))) : JS(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -13134,8 +13222,8 @@ var kS = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = C(await gl(n, e.session.binding)), o = await e.ask({
-			requestId: vl(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await Cl(n, e.session.binding)), o = await e.ask({
+			requestId: Tl(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -13147,23 +13235,23 @@ var kS = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", jS(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", JS(o), this.shown = i;
 	}
 };
-function jS(e) {
+function JS(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new l(i ?? kS[t] ?? "internal", n.slice(r.length));
+	throw new l(i ?? KS[t] ?? "internal", n.slice(r.length));
 }
-var MS = (e) => ({
-	...PS,
+var YS = (e) => ({
+	...ZS,
 	...e.resource
-}), NS = 5e4, PS = {
+}), XS = 5e4, ZS = {
 	keyUris: [],
 	authorizations: []
-}, FS = (e) => Promise.all((e.keys ?? []).map(IS));
-async function IS(e) {
+}, QS = (e) => Promise.all((e.keys ?? []).map($S));
+async function $S(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -13171,7 +13259,7 @@ async function IS(e) {
 	};
 }
 // src/lib/account/pending.ts
-var LS = class {
+var eC = class {
 	host;
 	device = null;
 	reserved = null;
@@ -13183,10 +13271,10 @@ var LS = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await pl(), this.reserved;
+		return this.reserved ??= await bl(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await pl(), await this.host.vault.put("signIn", this.device);
+		this.withheld = null, this.device = this.reserved ?? await bl(), await this.host.vault.put("signIn", this.device);
 	}
 	async post(e, t, n = !1) {
 		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new l("flow_expired");
@@ -13204,7 +13292,7 @@ var LS = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, RS = "/v1/session/wipe", zS = class {
+}, tC = "/v1/session/wipe", nC = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -13229,20 +13317,20 @@ var LS = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", RS, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", tC, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", RS, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", tC, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, BS = 1e4, VS = 2e3, HS = 6e5, US = 1500, WS = /^\/api\/v1\/(?!messaging\/(?!phone))/, GS = class {
+}, rC = 1e4, iC = 2e3, aC = 6e5, oC = 1500, sC = /^\/api\/v1\/(?!messaging\/(?!phone))/, cC = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = yS;
+	state = IS;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -13255,10 +13343,10 @@ var LS = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new xS();
+	enrollment = new RS();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new zS({
+		this.with = e, this.wipe = new nC({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -13270,7 +13358,7 @@ var LS = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new LS({
+		}, this.pendingSignIn = new eC({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -13290,7 +13378,7 @@ var LS = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await pl(), r = {
+		let n = await bl(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -13307,7 +13395,7 @@ var LS = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await pl(), r = {
+		let n = await bl(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -13377,7 +13465,7 @@ var LS = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await KS(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await lC(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -13388,18 +13476,18 @@ var LS = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await KS(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => Hx(w(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await lC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => aS(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !WS.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !sC.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
-			dpop: await _l(a, {
+			dpop: await wl(a, {
 				method: e,
 				url: o,
 				token: i.cloudToken,
@@ -13409,13 +13497,13 @@ var LS = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + HS ? null : Sl(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + aC ? null : kl(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return Nx(await this.describeIssuerSource(e));
+		return Xx(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return Ux(await this.describeIssuerSource(e), t);
+		return oS(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -13428,7 +13516,7 @@ var LS = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < BS)) {
+		if (!(Date.now() - this.checked < rC)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -13446,7 +13534,7 @@ var LS = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < VS)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < iC)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -13483,7 +13571,7 @@ var LS = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new l("no_keys");
-		let r = new AS(zx(n), this.with.origin, t, this.with.connect);
+		let r = new qS(nS(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -13497,26 +13585,26 @@ var LS = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await Lx(this.with.fetch);
+		let e = await eS(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new l("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await Vx(t),
+				offered: await iS(t),
 				isPinned: !0
 			}
 		}), new l("identity_changed");
 		let i = await this.with.vault.get("trust");
-		this.known || this.trust(i ?? t), n === "matches" && i && Bx(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await Vx(this.known) });
+		this.known || this.trust(i ?? t), n === "matches" && i && rS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await iS(this.known) });
 		let a = this.known;
-		return Bx(a, t) || await this.doubt(await Vx(a), t), this.show({ service: "there" }), a;
+		return rS(a, t) || await this.doubt(await iS(a), t), this.show({ service: "there" }), a;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await Vx(t)
+			offered: await iS(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -13527,7 +13615,7 @@ var LS = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed || this.state.unverifiedService) throw new l("identity_changed");
-		return this.identity ??= new Ox(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new Gx(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -13543,7 +13631,7 @@ var LS = class {
 		}
 	}
 	async refreshIfReachable() {
-		let e = US - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = oC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
 			await Promise.race([this.fresh().catch(() => void 0), new Promise((n) => {
@@ -13562,7 +13650,7 @@ var LS = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof Dx ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof Wx ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		}));
 	}
@@ -13578,18 +13666,18 @@ var LS = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (Ex(e.user.id)) return qS(await this.request("POST", "/v1/session/key", {
+		if (Ux(e.user.id)) return uC(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return qS(await this.request("POST", a, {
+		return uC(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(qS(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(uC(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -13616,18 +13704,18 @@ var LS = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - SS(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - zS(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), BS), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), rC), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await Mx(e) : ""
+			fingerprint: e ? await Yx(e) : ""
 		};
 	}
 	show(e) {
@@ -13636,8 +13724,8 @@ var LS = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, KS = (e) => Promise.all(e.map(async (e) => C(await ie(e))));
-function qS(e, t, n) {
+}, lC = (e) => Promise.all(e.map(async (e) => S(await ae(e))));
+function uC(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -13646,17 +13734,17 @@ function qS(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function JS(e, t, n = {}) {
+async function dC(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function YS(e) {
-	return new TextDecoder().decode(w(e.split(".")[1] ?? "")).includes("\"unc\":");
+function fC(e) {
+	return new TextDecoder().decode(C(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var XS = class {
+var pC = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -13664,8 +13752,8 @@ var XS = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !YS(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await JS(await this.host.keys(), "get-sign-in");
+		if (!e || !fC(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await dC(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => u(e).code);
@@ -13683,7 +13771,7 @@ var XS = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => JS(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
+		if (!await this.useConfirmer((e) => dC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -13697,7 +13785,7 @@ var XS = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await JS(r, "get-sign-in")).waiting === 0) continue;
+				if ((await dC(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -13709,7 +13797,7 @@ var XS = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, ZS = class {
+}, mC = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -13753,7 +13841,7 @@ var XS = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, QS = "/api/v1/messaging", $S = 65536, eC = 1e4, tC = 1e3, nC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), rC = (e) => e.slice(e.lastIndexOf("@") + 1), iC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, aC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), oC = 3e3, sC = 5e3, cC = (e, t) => `${e}/${t}`, lC = class {
+}, hC = "/api/v1/messaging", gC = 65536, _C = 1e4, vC = 1e3, yC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), bC = (e) => e.slice(e.lastIndexOf("@") + 1), xC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, SC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), CC = 3e3, wC = 5e3, TC = (e, t) => `${e}/${t}`, EC = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -13772,17 +13860,17 @@ var XS = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: cC(e, t),
+			key: TC(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < oC || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < CC || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(cC(e, t))?.keys() ?? []];
+		return [...this.typists.get(TC(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -13827,13 +13915,13 @@ var XS = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = cC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), sC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = TC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), wC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, uC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, dC = new Map(Object.entries({
+}, DC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, OC = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -13855,23 +13943,23 @@ var XS = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function fC(e) {
-	return [...e.normalize("NFKD").replace(uC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => dC.get(e) ?? e).join("").toLowerCase();
+function kC(e) {
+	return [...e.normalize("NFKD").replace(DC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => OC.get(e) ?? e).join("").toLowerCase();
 }
-function pC(e) {
+function AC(e) {
 	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !fC(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !kC(e);
 }
-var mC = class {
+var jC = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = fC(t);
+		let n = kC(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(fC(e))?.size ?? 0) > 1 || pC(e);
+		return (this.bearers.get(kC(e))?.size ?? 0) > 1 || AC(e);
 	}
-}, hC = 3e4, gC = 1e3, _C = 4e3, vC = 6, yC = /* @__PURE__ */ new Set([
+}, MC = 3e4, NC = 1e3, PC = 4e3, FC = 6, IC = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -13881,19 +13969,19 @@ var mC = class {
 	"browser_storage",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => u(e).code === t, bC = (e) => yC.has(u(e).code);
-function xC(e) {
-	return Math.min(200 * 2 ** e, _C) * (.5 + Math.random() / 2);
+]), Z = (e, t) => u(e).code === t, LC = (e) => IC.has(u(e).code);
+function RC(e) {
+	return Math.min(200 * 2 ** e, PC) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!bC(e) || t + 1 === vC) throw e;
-		await new Promise((e) => setTimeout(e, xC(t)));
+		if (!LC(e) || t + 1 === FC) throw e;
+		await new Promise((e) => setTimeout(e, RC(t)));
 	}
 }
-var SC = class {
+var zC = class {
 	backend;
 	nonce = "";
 	onOverdue;
@@ -13901,7 +13989,7 @@ var SC = class {
 		this.backend = e;
 	}
 	watchRequest(e) {
-		let t = setTimeout(() => this.onOverdue?.(), gC);
+		let t = setTimeout(() => this.onOverdue?.(), NC);
 		return e.finally(() => clearTimeout(t));
 	}
 	call(e, t, n) {
@@ -13919,8 +14007,8 @@ var SC = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + QS + t, {
-			signal: AbortSignal.timeout(hC),
+		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + hC + t, {
+			signal: AbortSignal.timeout(MC),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -13942,7 +14030,7 @@ var SC = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, QS + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, hC + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -13952,22 +14040,22 @@ var SC = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, CC = "@xmpp.invalid", wC = 256, TC = (e) => e.endsWith(CC);
-function EC(e) {
+}, BC = "@xmpp.invalid", VC = 256, HC = (e) => e.endsWith(BC);
+function UC(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${CC}`;
-	return n.length > wC ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${BC}`;
+	return n.length > VC ? "" : n;
 }
-function DC(e) {
+function WC(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return TC(e) && EC(t) === e ? t : "";
+		return HC(e) && UC(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function OC(e) {
+function GC(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -13975,17 +14063,17 @@ function OC(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var kC = 200, AC = 320, jC = 16, MC = 5e3, NC = class {
+var KC = 200, qC = 320, JC = 16, YC = 5e3, XC = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new mC();
+	namesakes = new jC();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${rC(e.backend.account)}`;
+		this.services = e, this.suffix = `@${bC(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -13994,13 +14082,13 @@ var kC = 200, AC = 320, jC = 16, MC = 5e3, NC = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= AC && !TC(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(DC).map((e) => ({
+		let t = e.filter((e) => e.length <= qC && !HC(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(WC).map((e) => ({
 			account: e,
-			name: DC(e),
+			name: WC(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += kC) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + kC)))));
+		for (let e = 0; e < t.length; e += KC) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + KC)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -14022,8 +14110,8 @@ var kC = 200, AC = 320, jC = 16, MC = 5e3, NC = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += kC) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + kC)));
+		for (let e = 0; e < t.length; e += KC) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + KC)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -14031,13 +14119,13 @@ var kC = 200, AC = 320, jC = 16, MC = 5e3, NC = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(rC)])].slice(0, jC), n = (e) => t.indexOf(rC(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(bC)])].slice(0, JC), n = (e) => t.indexOf(bC(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, MC));
+			}, YC));
 		}
 	}
 	remember(e) {
@@ -14054,9 +14142,9 @@ var kC = 200, AC = 320, jC = 16, MC = 5e3, NC = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, PC = 65535, FC = 4294967295, IC = 20, LC = 45, RC = 8, zC = 2056, BC;
-function VC(e, t) {
-	let n = BC ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, ZC = 65535, QC = 4294967295, $C = 20, ew = 45, tw = 8, nw = 2056, rw;
+function iw(e, t) {
+	let n = rw ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -14064,7 +14152,7 @@ function VC(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function HC(e) {
+function aw(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -14074,7 +14162,7 @@ function HC(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* UC(e) {
+async function* ow(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -14082,41 +14170,41 @@ async function* UC(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* WC(e, t) {
-	let n = $(2, zC, RC, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
+async function* sw(e, t) {
+	let n = $(2, nw, tw, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = v(t.name), a = y($(4, 67324752), $(2, IC), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), a = y($(4, 67324752), $(2, $C), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield a;
 		let [o, s, c] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) o = VC(o, e), s += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = iw(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of UC(HC(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
-		if (Math.max(s, c) >= FC) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of ow(aw(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
+		if (Math.max(s, c) >= QC) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, o, c, s);
 		yield d;
-		let f = i >= FC ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? LC : IC;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, FC)), e, f)), i += a.length + c + d.length;
+		let f = i >= QC ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? ew : $C;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, QC)), e, f)), i += a.length + c + d.length;
 	}
-	yield* r, yield GC(r.length, r.reduce((e, t) => e + t.length, 0), i);
+	yield* r, yield cw(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
-function GC(e, t, n) {
-	let r = Math.min(e, PC), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, FC), Math.min(n, FC)), $(2, 0));
-	return e < PC && t < FC && n < FC ? i : y($(4, 101075792), $(8, 44), $(2, LC, LC), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function cw(e, t, n) {
+	let r = Math.min(e, ZC), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, QC), Math.min(n, QC)), $(2, 0));
+	return e < ZC && t < QC && n < QC ? i : y($(4, 101075792), $(8, 44), $(2, ew, ew), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var KC = 1, qC = "the content cannot be decrypted";
-function JC(e) {
+var lw = 1, uw = "the content cannot be decrypted";
+function dw(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var YC = (e) => e.length > 0 ? e : void 0;
-async function* XC(e, t = []) {
+var fw = (e) => e.length > 0 ? e : void 0;
+async function* pw(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var ZC = class {
+var mw = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -14126,7 +14214,7 @@ var ZC = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return HC(WC(this.listEntries(e, t), this.started));
+		return aw(sw(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -14154,7 +14242,7 @@ var ZC = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: XC(a, n)
+					content: pw(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -14164,7 +14252,7 @@ var ZC = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: KC,
+			format: lw,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -14172,7 +14260,7 @@ var ZC = class {
 		};
 		yield {
 			name: "export.json",
-			content: XC({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: pw({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -14183,7 +14271,7 @@ var ZC = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: o || void 0,
-				error: a ? qC : void 0
+				error: a ? uw : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (o && u(e).code === "forbidden") return [];
 				throw e;
@@ -14200,10 +14288,10 @@ var ZC = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* UC(e.files.open(t));
+			yield* ow(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = u(e);
-			if (bC(e) || t === "unauthorized") throw e;
+			if (LC(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -14213,7 +14301,7 @@ var ZC = class {
 		for (let e of [a, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${JC(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${dw(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -14233,14 +14321,14 @@ var ZC = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: YC(f),
+			accounts: fw(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: YC(h),
-			error: t.unreadable ? qC : void 0
+			files: fw(h),
+			error: t.unreadable ? uw : void 0
 		};
 	}
-}, QC = class {
+}, hw = class {
 	space;
 	transport;
 	report;
@@ -14301,7 +14389,7 @@ var ZC = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function $C({ kms: e }, t, n) {
+async function gw({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -14310,77 +14398,77 @@ async function $C({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/attachment.ts
-var ew = 2 ** 31, tw = 4 << 20, nw = 12, rw = 255, iw = (e) => Math.max(1, Math.ceil(e / tw));
-function aw(e) {
+var _w = 2 ** 31, vw = 4 << 20, yw = 12, bw = 255, xw = (e) => Math.max(1, Math.ceil(e / vw));
+function Sw(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
-		id: re(t),
+		id: ie(t),
 		key: btoa(String.fromCharCode(...n)),
 		size: e
 	};
 }
-function ow(e = []) {
+function Cw(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function sw(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > rw ? [
+function ww(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > bw ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var cw = (e) => typeof e == "object" && e ? e : {}, lw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function uw(e) {
-	let { id: t, key: n, size: r } = cw(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && lw(r, 0, ew) ? {
+var Tw = (e) => typeof e == "object" && e ? e : {}, Ew = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function Dw(e) {
+	let { id: t, key: n, size: r } = Tw(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Ew(r, 0, _w) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function dw(e) {
-	let [t, { width: n, height: r }] = [uw(e), cw(e)];
-	return t && t.size <= 524288 && lw(n, 1, 1024) && lw(r, 1, 1024) ? {
+function Ow(e) {
+	let [t, { width: n, height: r }] = [Dw(e), Tw(e)];
+	return t && t.size <= 524288 && Ew(n, 1, 1024) && Ew(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function fw(e) {
+function kw(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = cw(e), [i, a] = [uw(e), dw(r)];
+		let { name: t, type: n, preview: r } = Tw(e), [i, a] = [Dw(e), Ow(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: sw(t),
+			name: ww(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function pw({ id: e, size: t }, n) {
+function Aw({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var mw = ({ key: e }, t) => crypto.subtle.importKey("raw", w(e), "AES-GCM", !1, [t]);
-async function hw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(nw));
+var jw = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function Mw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(yw));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: pw(e, t)
-	}, await mw(e, "encrypt"), n)));
+		additionalData: Aw(e, t)
+	}, await jw(e, "encrypt"), n)));
 }
-async function gw(e, t, n) {
+async function Nw(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, nw),
-		additionalData: pw(e, t)
-	}, i = await crypto.subtle.decrypt(r, await mw(e, "decrypt"), n.subarray(nw)).catch(() => null);
+		iv: n.subarray(0, yw),
+		additionalData: Aw(e, t)
+	}, i = await crypto.subtle.decrypt(r, await jw(e, "decrypt"), n.subarray(yw)).catch(() => null);
 	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(i);
 }
 // src/lib/messaging/callcontent.ts
-function _w(e) {
+function Pw(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -14388,17 +14476,17 @@ function _w(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : nC(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : yC(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var vw = "sotto messaging 1", yw = 128, bw = 12, xw = 16, Sw = 64;
-function Cw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Fw = "sotto messaging 1", Iw = 128, Lw = 12, Rw = 16, zw = 64;
+function Bw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		vw,
+		Fw,
 		e,
 		t,
 		n,
@@ -14406,19 +14494,19 @@ function Cw({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function ww(e) {
+function Vw(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${vw} content`)
+		info: v(`${Fw} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function Tw(e) {
+async function Hw(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -14430,22 +14518,22 @@ async function Tw(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function Ew(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / yw) * yw).fill(32);
+function Uw(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Iw) * Iw).fill(32);
 	return n.set(t), n;
 }
-function Dw(e) {
-	return bw + Ew(e).length + xw;
+function Ww(e) {
+	return Lw + Uw(e).length + Rw;
 }
-async function Ow(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(bw)), i = await crypto.subtle.encrypt({
+async function Gw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Lw)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Cw(t)
-	}, e, Ew(n));
+		additionalData: Bw(t)
+	}, e, Uw(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function kw(e) {
+function Kw(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -14454,54 +14542,54 @@ function kw(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > Sw) return null;
+		if ("[{".includes(e) && ++r > zw) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function Aw(e, t, n) {
+async function qw(e, t, n) {
 	try {
-		let r = w(n), i = {
+		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, bw),
-			additionalData: Cw(t)
+			iv: r.subarray(0, Lw),
+			additionalData: Bw(t)
 		};
-		return kw(await crypto.subtle.decrypt(i, e, r.subarray(bw)));
+		return Kw(await crypto.subtle.decrypt(i, e, r.subarray(Lw)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var jw = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function Mw(e) {
+var Jw = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function Yw(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return jw(t) && jw(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return Jw(t) && Jw(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function Nw({ sender: e, thread: t, sequence: n }, r, i) {
+function Xw({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function Pw(e, t) {
+function Zw(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== Nw(r, t, a) ? e : {
+	return !a || i !== Xw(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var Fw = 80, Iw = 320, Lw = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function Rw({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return Lw(i) ? e === i && t === "message" && !n && !r : !Lw(e);
+var Qw = 80, $w = 320, eT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function tT({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return eT(i) ? e === i && t === "message" && !n && !r : !eT(e);
 }
-function zw(e, { userId: t, clientId: n = "" }) {
-	if (!e || !Lw(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? Iw : Fw).join("") } : {};
+function nT(e, { userId: t, clientId: n = "" }) {
+	if (!e || !eT(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? $w : Qw).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -14513,14 +14601,14 @@ function zw(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var Bw = 32, Vw = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function Hw(e) {
+var rT = 32, iT = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function aT(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = _w(e.call), a = fw(e.files), o = Mw(e.quote), s = OC(e.undelivered);
+	let i = Pw(e.call), a = kw(e.files), o = Yw(e.quote), s = GC(e.undelivered);
 	return {
 		text: t,
-		mentions: Vw(n),
+		mentions: iT(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -14529,18 +14617,18 @@ function Hw(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function Uw(e) {
-	if (Dw(e) > 65536) throw new l("too_large", `a message has at most ${$S} bytes of ciphertext`);
+function oT(e) {
+	if (Ww(e) > 65536) throw new l("too_large", `a message has at most ${gC} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
 }
-function Ww(e) {
+function sT(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function Gw(e, t, n) {
+async function cT(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -14550,14 +14638,14 @@ async function Gw(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: Vw((await e.open({
-			...Ww(n),
+		emoji: iT((await e.open({
+			...sT(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= Bw && p.set(n, [...p.get(n) ?? [], e]);
-	let m = Hw(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= rT && p.set(n, [...p.get(n) ?? [], e]);
+	let m = aT(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -14574,21 +14662,21 @@ async function Gw(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && Lw(s) && { webhook: d.webhook }
+		...d && eT(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function Kw(e) {
+function lT(e) {
 	let { code: t, message: n } = u(e);
 	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
 }
 // src/lib/messaging/outbox.ts
-var qw = /* @__PURE__ */ new Set([
+var uT = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), Jw = (e) => bC(e) || qw.has(u(e).code), Yw = class {
+]), dT = (e) => LC(e) || uT.has(u(e).code), fT = class {
 	store;
 	submit;
 	changed;
@@ -14644,8 +14732,8 @@ var qw = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (Jw(e)) throw e;
-				return this.store.setError(t, u(e).code, Kw(e));
+				if (dT(e)) throw e;
+				return this.store.setError(t, u(e).code, lT(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -14660,9 +14748,9 @@ var qw = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, xC(t.failures++));
+		}, RC(t.failures++));
 	}
-}, Xw = class {
+}, pT = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -14670,7 +14758,7 @@ var qw = /* @__PURE__ */ new Set([
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
 			throw Z(e, "not_found") ? new l("no_push") : e;
-		}), n = w(t), r;
+		}), n = C(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
 			t && i.join() !== n.join() && await t.unsubscribe(), r = await e.subscribe({
@@ -14691,28 +14779,28 @@ var qw = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, Zw = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), Qw = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", $w = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
-function eT(e) {
+}, mT = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), hT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", gT = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+function _T(e) {
 	let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
 	return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
 }
-function tT(e) {
+function vT(e) {
 	let t = 0;
 	for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
 	return String(t % 10);
 }
-var nT = 96, rT = 4, iT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", aT = RegExp(`(\\p{Script=Han})(${iT}?)`, "gu"), oT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), sT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), cT = RegExp(`(?<=..)(?:${sT.join("|")})$`, "u");
-function lT(e) {
-	if ($w.test(e) || eT(e)) return "";
-	if (/\p{Nd}/u.test(e)) return tT(e.codePointAt(0));
+var yT = 96, bT = 4, xT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", ST = RegExp(`(\\p{Script=Han})(${xT}?)`, "gu"), CT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), wT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), TT = RegExp(`(?<=..)(?:${wT.join("|")})$`, "u");
+function ET(e) {
+	if (gT.test(e) || _T(e)) return "";
+	if (/\p{Nd}/u.test(e)) return vT(e.codePointAt(0));
 	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - nT)), Zw.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - yT)), mT.get(t) ?? t.replace("ß", "ss");
 }
-var uT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, lT);
-function dT(e) {
+var DT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, ET);
+function OT(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : uT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : DT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -14720,12 +14808,12 @@ function dT(e) {
 		offsets: [...r, e.length]
 	};
 }
-function fT(e) {
-	let t = e.replace(cT, "");
-	return t.length >= rT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(aT)?.length ?? 0) < 2 ? t : t.replace(aT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${iT}?` : n);
+function kT(e) {
+	let t = e.replace(TT, "");
+	return t.length >= bT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(ST)?.length ?? 0) < 2 ? t : t.replace(ST, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${xT}?` : n);
 }
 // src/lib/messaging/matches.ts
-var pT = `${[
+var AT = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -14734,12 +14822,12 @@ var pT = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, mT = `(?![${pT}])[\\p{L}\\p{Nd}]\\p{M}*`, hT = RegExp(`^${mT}`, "u"), gT = RegExp(`${mT}$`, "u"), _T = /[^][\p{M}\uff9e\uff9f]*/gu, vT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), yT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function bT(e, t) {
-	let n = t.map(vT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (hT.test(e) ? `(?<!${mT})` : "") + yT(e) + (gT.test(e) ? `(?!\\p{M}|${mT})` : ""));
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, jT = `(?![${AT}])[\\p{L}\\p{Nd}]\\p{M}*`, MT = RegExp(`^${jT}`, "u"), NT = RegExp(`${jT}$`, "u"), PT = /[^][\p{M}\uff9e\uff9f]*/gu, FT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), IT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function LT(e, t) {
+	let n = t.map(FT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (MT.test(e) ? `(?<!${jT})` : "") + IT(e) + (NT.test(e) ? `(?!\\p{M}|${jT})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(_T)) for (r += vT(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(PT)) for (r += FT(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -14754,55 +14842,55 @@ function bT(e, t) {
 	return a;
 }
 // src/lib/messaging/variants.ts
-var xT = 3, ST = /^(?:[stdm]|ll|re|ve|)$/, CT = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
-function wT(e) {
+var RT = 3, zT = /^(?:[stdm]|ll|re|ve|)$/, BT = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function VT(e) {
 	let [t = "", ...n] = e.split("'"), r = n.join("'");
 	if (n.length > 0) return [
 		t.length > 1 && r !== "t" ? t : "",
 		r,
 		...n
-	].filter((e) => !ST.test(e));
+	].filter((e) => !zT.test(e));
 	let i = [e];
-	for (let e of oT) {
+	for (let e of CT) {
 		let t = i.at(-1);
-		t.startsWith(e) && t.length > xT && i.push(t.slice(e.length));
+		t.startsWith(e) && t.length > RT && i.push(t.slice(e.length));
 	}
 	return i.slice(1);
 }
-function TT(e) {
+function HT(e) {
 	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
-	return n === t ? [] : [uT(n)];
+	return n === t ? [] : [DT(n)];
 }
-function ET(e, t) {
-	let n = uT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(CT, "");
-	return TT(e).concat(r === n ? [] : r);
+function UT(e, t) {
+	let n = DT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(BT, "");
+	return HT(e).concat(r === n ? [] : r);
 }
 // src/lib/messaging/localquery.ts
-var DT = 3, OT = 7, kT = 4, AT = 7, jT = `(?:(?![${pT}])[\\p{L}\\p{Nd}]\\p{M}*)`, MT = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", NT = new RegExp([
-	`([${pT}][${pT}\\p{Variation_Selector}\\u200b]*)`,
+var WT = 3, GT = 7, KT = 4, qT = 7, JT = `(?:(?![${AT}])[\\p{L}\\p{Nd}]\\p{M}*)`, YT = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", XT = new RegExp([
+	`([${AT}][${AT}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${jT}+(?:(?:['\\u2019]|${Qw})+\\p{M}*${jT}+)*`,
+	`${JT}+(?:(?:['\\u2019]|${hT})+\\p{M}*${JT}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${MT}(?:\\u200d${MT})*`
-].join("|"), "gu"), PT = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, FT = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, IT = (e) => [e.replace(FT, "$1"), ...Array.from(e.matchAll(FT), (e) => e[2])].join("\n"), LT = RegExp(`(?<=[${pT}])(?:[*\`]|~~)+(?=[${pT}])`, "gu"), RT = (e) => IT(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(LT, ""), zT = (e) => uT(e.replaceAll(",", "")), BT = (e) => e.length >= OT && /^\d*[a-f][\da-f]*$/.test(e);
-function VT(e) {
-	return [...e.matchAll(NT)].map(({ 0: e, 1: t, index: n }) => ({
+	`${YT}(?:\\u200d${YT})*`
+].join("|"), "gu"), ZT = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, QT = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, $T = (e) => [e.replace(QT, "$1"), ...Array.from(e.matchAll(QT), (e) => e[2])].join("\n"), eE = RegExp(`(?<=[${AT}])(?:[*\`]|~~)+(?=[${AT}])`, "gu"), tE = (e) => $T(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(eE, ""), nE = (e) => DT(e.replaceAll(",", "")), rE = (e) => e.length >= GT && /^\d*[a-f][\da-f]*$/.test(e);
+function iE(e) {
+	return [...e.matchAll(XT)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function HT(e, t) {
+function aE(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > kT) return [];
-		let c = s.map((e) => zT(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < AT;
-		return l === c || u ? [] : [l, ...s.length > 1 ? wT(c.replaceAll("-", "")) : []].map((e) => ({
+		if (n = a + 1, i || s.length > KT) return [];
+		let c = s.map((e) => nE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < qT;
+		return l === c || u ? [] : [l, ...s.length > 1 ? VT(c.replaceAll("-", "")) : []].map((e) => ({
 			written: e,
 			start: s[0].start,
 			end: r,
@@ -14810,56 +14898,56 @@ function HT(e, t) {
 		}));
 	});
 }
-function UT({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : sT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function oE({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : wT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function WT(e) {
+function sE(e) {
 	return e.split("\"").flatMap((e, t) => {
-		let n = [], r = VT(e);
+		let n = [], r = iE(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*",
-				substitutes: ET(a.written, e.slice(a.end))
+				substitutes: UT(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : UT(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : oE(a, s) || n.push([o]);
 		}
-		let i = HT(e, r);
+		let i = aE(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function GT(e, { exact: t, prefix: n }) {
-	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? OT : DT), i = (t) => t.startsWith(e) && (n || r && (BT(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+function cE(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? GT : WT), i = (t) => t.startsWith(e) && (n || r && (rE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
 	return (n) => {
-		let r = zT(n);
+		let r = nE(n);
 		if ([
 			r,
-			...wT(r),
-			...TT(n)
+			...VT(r),
+			...HT(n)
 		].some((t) => t === e || i(t))) return !0;
-		if (!r.includes(e) || BT(r) && !/^[a-f]+\d+$/.test(r)) return !1;
-		let a = n.split(PT).map(zT), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
+		if (!r.includes(e) || rE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(ZT).map(nE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
 		return a.some((e, n) => !t && o(e) || i(a.slice(n).join("")));
 	};
 }
-function KT(e) {
-	let t = [zT(e.written), ...e.exact ? [] : e.substitutes].map((t) => GT(t, e));
+function lE(e) {
+	let t = [nE(e.written), ...e.exact ? [] : e.substitutes].map((t) => cE(t, e));
 	return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
 }
-function qT({ written: e, exact: t, prefix: n }, r, i) {
-	let a = dT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : fT(a)) + (i && !n ? "$" : ""), "gu");
+function uE({ written: e, exact: t, prefix: n }, r, i) {
+	let a = OT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : kT(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = dT(e.written);
+		let { folded: t, offsets: n } = OT(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function JT(e) {
-	let t = e.map((t, n) => t.isRun ? qT(t, n > 0, n < e.length - 1) : KT(t));
+function dE(e) {
+	let t = e.map((t, n) => t.isRun ? uE(t, n > 0, n < e.length - 1) : lE(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -14870,40 +14958,40 @@ function JT(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function YT({ terms: e, joined: t }, n, r) {
+function fE({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? zT(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(zT(e)));
+	let a = t ?? nE(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(nE(e)));
 }
-var XT = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, ZT = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
-function QT(e) {
-	return RT(e).replace(/[“”„]/g, "\"").replace(XT, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+var pE = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, mE = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
+function hE(e) {
+	return tE(e).replace(/[“”„]/g, "\"").replace(pE, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
 }
-function $T(e) {
+function gE(e) {
 	let t = [[]];
 	for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
 	return t.map((e) => e.join(" "));
 }
-function eE(e) {
-	return e.map((e) => WT(e).map((e) => ({
+function _E(e) {
+	return e.map((e) => sE(e).map((e) => ({
 		...e,
-		findMatches: JT(e.terms)
+		findMatches: dE(e.terms)
 	}))).filter(({ length: e }) => e > 0);
 }
-function tE(e) {
-	let t = QT(e), n = eE(t.filter(ZT)), r = eE($T(t.filter((e) => !ZT(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
+function vE(e) {
+	let t = hE(e), n = _E(t.filter(mE)), r = _E(gE(t.filter((e) => !mE(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let t = RT(e), a = VT(t), o = HT(t, a), s = (e) => {
-			let n = e.map((e) => e.findMatches(t, a).concat(YT(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+		let t = tE(e), a = iE(t), o = aE(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat(fE(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
 			return n.every((e) => e.length > 0) ? n.flat() : [];
 		}, c = [...new Set(r.flatMap(s))];
 		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
 // src/lib/messaging/threadloading.ts
-var nE = 20;
-async function rE(e) {
+var yE = 20;
+async function bE(e) {
 	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
 		space: e,
 		message: t
@@ -14911,31 +14999,31 @@ async function rE(e) {
 	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
 	let n = [];
 	for (let { space: e, message: r } of t) {
-		if (n.length === nE) break;
+		if (n.length === yE) break;
 		let t = e.timeline(r.sequence);
 		t.loaded || n.push(t.loadOlder());
 	}
 	await Promise.allSettled(n);
 }
 // src/lib/messaging/search.ts
-var iE = 1024, aE = 50;
-async function oE(e, t, n) {
+var xE = 1024, SE = 50;
+async function CE(e, t, n) {
 	let { text: r, limit: i = 20 } = n;
-	if (new TextEncoder().encode(r).length > iE) throw new l("too_large", `a query has at most ${iE} bytes`);
-	if (!Number.isInteger(i) || i < 1 || i > aE) throw new l("bad_request", `limit must be 1 to ${aE}`);
+	if (new TextEncoder().encode(r).length > xE) throw new l("too_large", `a query has at most ${xE} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > SE) throw new l("bad_request", `limit must be 1 to ${SE}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return cE(t, n, i);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return TE(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await sE(e, t, {
+		if ((await e.list()).includes("search")) return await wE(e, t, {
 			...n,
 			limit: i
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return cE(t, n, i);
+	return TE(t, n, i);
 }
-async function sE(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
+async function wE(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
 	let c = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -14959,9 +15047,9 @@ async function sE(e, t, { text: n, space: r, sender: i, before: a, limit: o, ali
 		...c.indexing && { indexing: !0 }
 	};
 }
-async function cE(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = tE(t.text), a = [], o = e.filter(({ id: e }) => !t.space || e === t.space);
-	await rE(o);
+async function TE(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = vE(t.text), a = [], o = e.filter(({ id: e }) => !t.space || e === t.space);
+	await bE(o);
 	for (let e of o) for (let n of e.listLoaded()) {
 		let { content: o, sender: s, created: c, webhook: l } = n;
 		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
@@ -14988,10 +15076,10 @@ async function cE(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var lE = 429e5, uE = {
+var EE = 429e5, DE = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, dE = class {
+}, OE = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -15006,7 +15094,7 @@ var lE = 429e5, uE = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = uE[e], s = this.channels.get(o) ?? this.createChannel(o);
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = DE[e], s = this.channels.get(o) ?? this.createChannel(o);
 		this.channels.set(o, s);
 		let c = () => {
 			this.channels.get(o) === s && this.channels.delete(o);
@@ -15015,8 +15103,8 @@ var lE = 429e5, uE = {
 		});
 		try {
 			let o = Date.now() - f;
-			if (o < 0 || o > lE) throw new l("stale_channel");
-			let s = vl(), c = {
+			if (o < 0 || o > EE) throw new l("stale_channel");
+			let s = Tl(), c = {
 				scope: this.scope,
 				resource: u,
 				key: d,
@@ -15058,7 +15146,7 @@ var lE = 429e5, uE = {
 			createdAt: Date.now()
 		};
 	}
-}, fE = "/events", pE = 2e4, mE = 2500, hE = 3e4, gE = class {
+}, kE = "/events", AE = 2e4, jE = 2500, ME = 3e4, NE = class {
 	url;
 	transport;
 	listener;
@@ -15073,7 +15161,7 @@ var lE = 429e5, uE = {
 	failedProbes = 0;
 	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + QS + fE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
+		this.url = e.replace(/^http/, "ws") + hC + kE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -15081,7 +15169,7 @@ var lE = 429e5, uE = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, this.lifetime = new AbortController(), Ay(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(pE, () => this.reconnectLater());
+		this.socket = e, this.lifetime = new AbortController(), qy(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(AE, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -15097,7 +15185,7 @@ var lE = 429e5, uE = {
 	checkConnection() {
 		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
 			this.failedProbes++, this.reconnectLater();
-		}, Math.min(mE * 2 ** this.failedProbes, pE)), this.authenticate(null));
+		}, Math.min(jE * 2 ** this.failedProbes, AE)), this.authenticate(null));
 	}
 	cancelProbe() {
 		clearTimeout(this.probeTimer), this.probeTimer = void 0;
@@ -15106,12 +15194,12 @@ var lE = 429e5, uE = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(xC(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(RC(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(pE, () => this.reconnectLater()), this.askedAt = Date.now();
-		let n = await this.transport.authorize("GET", fE, e).catch(() => null);
+		this.schedule(AE, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", kE, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -15122,19 +15210,19 @@ var lE = 429e5, uE = {
 		}
 	}
 	handleEvent(e) {
-		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(xC(this.failures++), () => void this.authenticate({
+		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(RC(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, Date.now() - this.askedAt < mE / 2 && (this.failedProbes = 0), this.schedule(hE, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < jE / 2 && (this.failedProbes = 0), this.schedule(ME, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, _E = 2e3;
-function vE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, PE = 2e3;
+function FE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -15144,14 +15232,14 @@ function vE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function yE(e, t) {
+function IE(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function bE(e, t) {
+function LE(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -15160,7 +15248,7 @@ function bE(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var xE = class {
+var RE = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -15173,13 +15261,13 @@ var xE = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), _E);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), PE);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => bE(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => LE(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -15190,39 +15278,39 @@ var xE = class {
 	}
 };
 // src/lib/signals.ts
-function SE(e) {
+function zE(e) {
 	if (typeof AbortSignal.any == "function") return AbortSignal.any(e);
 	let t = new AbortController();
 	for (let n of e) n.aborted && t.abort(n.reason), n.addEventListener("abort", () => t.abort(n.reason), { signal: t.signal });
 	return t.signal;
 }
 // src/lib/messaging/chunks.ts
-var CE = 6e5;
-async function wE({ signal: e, waiting: t }, n) {
+var BE = 6e5;
+async function VE({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(SE([e, AbortSignal.timeout(CE)]));
+		let r = await n(zE([e, AbortSignal.timeout(BE)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!bC(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, xC(r)));
+		if (!LC(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, RC(r)));
 	}
 	throw new l("cancelled");
 }
-var TE = class {
+var HE = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let i = `${this.path}/${e.id}`, { received: a } = await wE(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		let i = `${this.path}/${e.id}`, { received: a } = await VE(n, () => this.transport.attempt("PUT", i, { size: e.size }));
 		for (let o = a;; o++) {
-			if (r?.(Math.min(e.size, o * tw)), o >= iw(e.size)) return;
-			let a = await t.slice(o * tw, (o + 1) * tw).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, o * vw)), o >= xw(e.size)) return;
+			let a = await t.slice(o * vw, (o + 1) * vw).arrayBuffer().catch((e) => {
 				throw new l("file_unreadable", String(e));
-			}), s = await hw(e, o, a);
-			await wE(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+			}), s = await Mw(e, o, a);
+			await VE(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
 				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -15230,27 +15318,27 @@ var TE = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await wE(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await VE(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new l("network", String(e));
 		}));
-		return gw(e, t, new Uint8Array(r));
+		return Nw(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, EE = "image/jpeg", DE = 640, OE = .8, kE = 50 << 20;
-async function AE(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > kE) return null;
+}, UE = "image/jpeg", WE = 640, GE = .8, KE = 50 << 20;
+async function qE(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > KE) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, DE / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, WE / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: EE,
-				quality: OE
+				type: UE,
+				quality: GE
 			})
 		};
 	} catch {
@@ -15259,7 +15347,7 @@ async function AE(e) {
 		t?.close();
 	}
 }
-function jE(e) {
+function JE(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -15278,7 +15366,7 @@ function jE(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var ME = 3, NE = 20, PE = class extends EventTarget {
+var YE = 3, XE = 20, ZE = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -15291,25 +15379,25 @@ var ME = 3, NE = 20, PE = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await ww(await crypto.subtle.importKey("raw", w(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, ME);) {
+		let n = await Vw(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, YE);) {
 			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!i) return [];
-			let a = await Aw(n, {
+			let a = await qw(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, i), o = w(typeof a?.image == "string" ? a.image : ""), s = jE(o);
+			}, i), o = C(typeof a?.image == "string" ? a.image : ""), s = JE(o);
 			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([o], { type: EE })), t = Number(a?.pages);
+			r.push(new Blob([o], { type: UE })), t = Number(a?.pages);
 		}
 		let [i] = this.cache.set(e.id, r).keys();
-		return i && this.cache.size > NE && this.cache.delete(i), r;
+		return i && this.cache.size > XE && this.cache.delete(i), r;
 	}
-}, FE = class {
+}, QE = class {
 	name;
 	size;
 	host;
@@ -15324,7 +15412,7 @@ var ME = 3, NE = 20, PE = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = sw(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = ww(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -15364,10 +15452,10 @@ var ME = 3, NE = 20, PE = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > ew) throw new l("file_too_large", `a file has at most ${ew} bytes`);
-		let r = await this.storeFile(e), i = await AE(this.source);
+		if (this.size > _w) throw new l("file_too_large", `a file has at most ${_w} bytes`);
+		let r = await this.storeFile(e), i = await qE(this.source);
 		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...aw(i.image.size),
+			...Sw(i.image.size),
 			width: i.width,
 			height: i.height
 		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
@@ -15385,19 +15473,19 @@ var ME = 3, NE = 20, PE = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = aw(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = Sw(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, IE = "sotto.upload ", LE = 1728e5, RE = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, $E = "sotto.upload ", eD = 1728e5, tD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function zE() {
+function nD() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(IE) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith($E) && localStorage.removeItem(e);
 	} catch {}
 }
-var BE = class {
+var rD = class {
 	backend;
 	writer;
 	resource;
@@ -15408,15 +15496,15 @@ var BE = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(IE))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith($E))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < LE)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < eD)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === RE(e) ? uw(i) : null;
+					}, a.sealed), o = i?.source === tD(e) ? Dw(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -15430,9 +15518,9 @@ var BE = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: RE(t)
+					source: tD(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(IE + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem($E + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -15443,29 +15531,29 @@ var BE = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(IE + e);
+			localStorage.removeItem($E + e);
 		} catch {}
 	}
-}, VE = 50, HE = 3e5, UE = class {
+}, iD = 50, aD = 3e5, oD = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new PE(t, r.id), this.host = {
+		this.documents = new ZE(t, r.id), this.host = {
 			changed: n,
-			chunks: new TE(t, r.id),
-			log: new BE(e, i, iC(r)),
+			chunks: new HE(t, r.id),
+			log: new rD(e, i, xC(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new FE(this.host, e);
+		return new QE(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === iw(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === xw(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -15473,9 +15561,9 @@ var BE = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(HE) }), r = jE(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(aD) }), r = JE(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-		let i = new Blob([n], { type: EE });
+		let i = new Blob([n], { type: UE });
 		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
@@ -15489,9 +15577,9 @@ var BE = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > VE && this.previews.delete(n);
+		n && this.previews.size > iD && this.previews.delete(n);
 	}
-}, WE = 64, GE = 1e6, KE = 6e4, qE = 16, JE = ({ kind: e }) => e === "joined" || e === "left", YE = class e {
+}, sD = 64, cD = 1e6, lD = 6e4, uD = 16, dD = ({ kind: e }) => e === "joined" || e === "left", fD = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -15518,7 +15606,7 @@ var BE = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === WE && t < GE;
+				e = n.length === sD && t < cD;
 			}
 		}
 	}
@@ -15543,11 +15631,11 @@ var BE = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(JE);
+		let n = e.filter(dD);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!JE(e)) return e;
+			if (!dD(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -15558,8 +15646,8 @@ var BE = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += qE) {
-			let r = e.slice(n, n + qE), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += uD) {
+			let r = e.slice(n, n + uD), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -15575,16 +15663,16 @@ var BE = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= KE);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= lD);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, XE = {
+}, pD = {
 	added: [],
 	removed: []
-}, ZE = 2592e6, QE = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < ZE;
-async function $E(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = QE(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return XE;
+}, mD = 2592e6, hD = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < mD;
+async function gD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = hD(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return pD;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -15595,10 +15683,10 @@ async function $E(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 	};
 }
 // src/lib/messaging/access.ts
-function eD({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function _D({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var tD = class {
+var vD = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -15619,7 +15707,7 @@ var tD = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: eD(r, e)
+				authorizations: _D(r, e)
 			};
 		}));
 	}
@@ -15639,11 +15727,11 @@ var tD = class {
 		}
 		return n;
 	}
-}, nD = 1e4;
-function rD({ authId: e }, t) {
+}, yD = 1e4;
+function bD({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var iD = class {
+var xD = class {
 	access;
 	services;
 	space;
@@ -15651,7 +15739,7 @@ var iD = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new tD(e, iC(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new vD(e, xC(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -15659,7 +15747,7 @@ var iD = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: iC(this.space),
+				resource: xC(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -15671,28 +15759,28 @@ var iD = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await $C(this.services.backend, iC(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await gw(this.services.backend, xC(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < nD) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < yD) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(rC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = !t.peer && a > 1e3, s = () => o ? this.access.queryResource() : this.access.fetchResource(), c = await s(), u = t.domain === rC(r.account);
+		if (t.peer && ![t.peer, r.account].map(bC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = !t.peer && a > 1e3, s = () => o ? this.access.queryResource() : this.access.fetchResource(), c = await s(), u = t.domain === bC(r.account);
 		!t.peer && u && (o ? c.memberCount ?? Infinity : c.authorizations.length) > a && (await this.repairMembers(), c = await s());
 		let { authorizations: d, currentKeyUri: f = "" } = c;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes(rD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
-		if (c.services?.includes("xmpp") && !TC(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && d.some((e) => ![t.peer, r.account].includes(bD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
+		if (c.services?.includes("xmpp") && !HC(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: f,
 			epoch: i,
 			fetchedAt: e
 		}, this.current;
 	}
-}, aD = 200, oD = class {
+}, SD = 200, CD = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -15712,23 +15800,23 @@ var iD = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += aD) {
+		for (let n = 0;; n += SD) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: aD
+				count: SD
 			}));
 			for (let n of r) {
-				let r = rD(n, this.space);
-				if (e || rC(r) !== this.domain) t.push(r);
+				let r = bD(n, this.space);
+				if (e || bC(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < aD) return t;
+			if (r.length < SD) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: rD(e, this.space),
+			account: bD(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -15736,11 +15824,11 @@ var iD = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, sD = 200, cD = class {
+}, wD = 200, TD = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = XE;
+	disputes = pD;
 	services;
 	space;
 	writer;
@@ -15752,7 +15840,7 @@ var iD = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new oD(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new YE(e.backend.kms, iC(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new CD(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new fD(e.backend.kms, xC(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -15774,14 +15862,14 @@ var iD = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = rC(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => rC(t) !== e) ?? !1;
+		let e = bC(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => bC(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: rD(e, this.space),
+			account: bD(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -15800,9 +15888,9 @@ var iD = class {
 	}
 	async selectUnlisted(e) {
 		let t = /* @__PURE__ */ new Set();
-		for (let n = 0; n < e.length; n += sD) {
-			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + sD) });
-			for (let e of r) t.add(rD(e, this.space));
+		for (let n = 0; n < e.length; n += wD) {
+			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + wD) });
+			for (let e of r) t.add(bD(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -15812,11 +15900,11 @@ var iD = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
 		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && QE(n)) && await this.list(), this.checkedRestore = a;
+		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && hD(n)) && await this.list(), this.checkedRestore = a;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => rC(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => bC(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -15842,13 +15930,13 @@ var iD = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== rC(this.services.backend.account);
+		return this.space.domain !== bC(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new l("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => rC(e) === this.space.domain;
+		let t = (e) => bC(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -15864,7 +15952,7 @@ var iD = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await $C(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await gw(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -15872,7 +15960,7 @@ var iD = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await $E(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await gD(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -15881,16 +15969,16 @@ var iD = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : XE;
+		}).catch(() => null) : pD;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, tC)
+			remove: f.slice(0, vC)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, tC)
+			add: p.slice(0, vC)
 		});
 	}
 	submitRepair(e) {
@@ -15898,19 +15986,19 @@ var iD = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += sD) await this.authorizeBatch(e, t.slice(n, n + sD));
+		for (let n = 0; n < t.length; n += wD) await this.authorizeBatch(e, t.slice(n, n + wD));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => rD(e, this.space))), a = t.length - i.size;
-		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${eC} members`);
-		await Q(() => this.services.backend.kms.authorize(iC(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => bD(e, this.space))), a = t.length - i.size;
+		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${_C} members`);
+		await Q(() => this.services.backend.kms.authorize(xC(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!bC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
+			if (!LC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -15925,19 +16013,19 @@ var iD = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: sD }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Ex(e.account) && rC(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: wD }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Ux(e.account) && bC(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function lD(e, t) {
+function ED(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function uD({ unread: e, read: t, sequence: n, mentioned: r }) {
+function DD({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -15951,7 +16039,7 @@ function uD({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function dD(e, t, n) {
+function OD(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -15959,8 +16047,8 @@ function dD(e, t, n) {
 		version: i.version
 	};
 }
-function fD(e, t, n) {
-	let r = uD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function kD(e, t, n) {
+	let r = DD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -15992,10 +16080,10 @@ function fD(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var pD = 300, mD = 3e4, hD = 2e3, gD = ({ sequence: e, updated: t }) => ({
+var AD = 300, jD = 3e4, MD = 2e3, ND = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), _D = class {
+}), PD = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -16013,10 +16101,10 @@ var pD = 300, mD = 3e4, hD = 2e3, gD = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = gD(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = ND(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= fD(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= kD(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -16050,7 +16138,7 @@ var pD = 300, mD = 3e4, hD = 2e3, gD = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, lD(this.marks.get(e), {
+		this.marks.set(e, ED(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -16072,13 +16160,13 @@ var pD = 300, mD = 3e4, hD = 2e3, gD = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < hD), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < MD), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), bC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), mD));
-			}), await new Promise((e) => setTimeout(e, pD)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), LC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), jD));
+			}), await new Promise((e) => setTimeout(e, AD)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c }) {
@@ -16087,7 +16175,7 @@ var pD = 300, mD = 3e4, hD = 2e3, gD = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(c)
 		}), a === l && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === l)) return;
-		let u = i === "text" && aC(o ?? [], l);
+		let u = i === "text" && SC(o ?? [], l);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -16096,10 +16184,10 @@ var pD = 300, mD = 3e4, hD = 2e3, gD = ({ sequence: e, updated: t }) => ({
 		}), u && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = gD(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(uD(e)) !== JSON.stringify(uD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = ND(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(DD(e)) !== JSON.stringify(DD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = gD(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = ND(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	joinThread(e, t) {
 		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
@@ -16113,7 +16201,7 @@ var pD = 300, mD = 3e4, hD = 2e3, gD = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : dD(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : OD(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -16153,7 +16241,7 @@ var pD = 300, mD = 3e4, hD = 2e3, gD = ({ sequence: e, updated: t }) => ({
 			this.isPerThread,
 			this.joinedThreads.size
 		]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = gD(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = ND(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
 		this.computed = null, t && t === JSON.stringify([
@@ -16167,7 +16255,7 @@ var pD = 300, mD = 3e4, hD = 2e3, gD = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function vD(e, t) {
+function FD(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -16175,7 +16263,7 @@ function vD(e, t) {
 	}
 	return n;
 }
-var yD = class {
+var ID = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -16202,20 +16290,20 @@ var yD = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[vD(this.known, e)];
+		let t = this.known[FD(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(vD(this.known, e), vD(this.known, t + 1));
+		return this.known.slice(FD(this.known, e), FD(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(vD(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(FD(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, vD(this.known, e + 1));
+		let t = this.known.splice(0, FD(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -16227,7 +16315,7 @@ var yD = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, bD = class {
+}, LD = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -16251,10 +16339,10 @@ var yD = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = iC(t), this.path = `/spaces/${t.id}`, this.reads = new _D(e, t), this.offline = new xE(t.id, e.backend.cache), this.writer = new iD(e, t, () => this.members.settleDepartures()), this.members = new cD(e, t, this.writer, () => this.state), this.files = new UE(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = xC(t), this.path = `/spaces/${t.id}`, this.reads = new PD(e, t), this.offline = new RE(t.id, e.backend.cache), this.writer = new xD(e, t, () => this.members.settleDepartures()), this.members = new TD(e, t, this.writer, () => this.state), this.files = new oD(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === rC(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === bC(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -16277,14 +16365,14 @@ var yD = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new yD((t) => this.history({
+		let t = this.timelines.get(e) ?? new ID((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => vE(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => FE(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -16295,14 +16383,14 @@ var yD = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => yE(t, e))).messages[0];
+		}), (t) => IE(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		Uw(n);
+		oT(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -16324,7 +16412,7 @@ var yD = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(Ww(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(sT(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -16380,7 +16468,7 @@ var yD = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: ow(n.files)
+			files: Cw(n.files)
 		}))());
 	}
 	async update(e) {
@@ -16455,14 +16543,14 @@ var yD = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => Gw(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => cT(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: Pw(e.content, this.id)
+			content: Zw(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -16474,7 +16562,7 @@ var yD = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && aC(i, t) && (this.state = {
+			}), r === "text" && SC(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -16515,7 +16603,7 @@ var yD = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, xD = 6e4, SD = class {
+}, RD = 6e4, zD = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -16556,12 +16644,12 @@ var yD = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(xD, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(RD, ...e))), this.services.changed();
 	}
-}, CD = (e) => e.map((e) => ({
+}, BD = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), wD = class e {
+})), VD = class e {
 	account;
 	directory;
 	outbox;
@@ -16590,15 +16678,15 @@ var yD = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new SC(e),
+			transport: new zC(e),
 			changed: t
-		}, this.channel = new dE(this.services), this.statuses = new SD(this.services), this.push = new Xw(this.services.transport), this.directory = new NC(this.services), this.outbox = new Yw(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new gE(e.origin, this.services.transport, {
+		}, this.channel = new OE(this.services), this.statuses = new zD(this.services), this.push = new pT(this.services.transport), this.directory = new XC(this.services), this.outbox = new fT(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new NE(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new lC(this.socket, t);
+		}), this.activity = new EC(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -16632,13 +16720,13 @@ var yD = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${eC} members`);
-		let r = t.slice(0, tC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
+		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${_C} members`);
+		let r = t.slice(0, vC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => $C(this.services.backend, o, "group"));
+		n && r.length === 1 && await Q(() => gw(this.services.backend, o, "group"));
 		let c = await Q(() => a.seal({
 			purpose: "title",
 			resource: o,
@@ -16649,7 +16737,7 @@ var yD = class {
 			kind: "group",
 			moderated: n,
 			title: c,
-			members: CD(r)
+			members: BD(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -16661,15 +16749,15 @@ var yD = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => $C(this.services.backend, n, "direct")), this.register({
+		return await Q(() => gw(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: CD([e])
+			members: BD([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		Uw(n);
-		let r = vl();
+		oT(n);
+		let r = Tl();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -16679,10 +16767,10 @@ var yD = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return oE(this.channel, this.spaces, e);
+		return CE(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new ZC(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new mw(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -16726,8 +16814,8 @@ var yD = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!nC(e.id)) throw new l("sealed", "malformed space ID");
-		let n = new bD(this.services, e), r = new QC(n, this.isListed ? {
+		if (!yC(e.id)) throw new l("sealed", "malformed space ID");
+		let n = new LD(this.services, e), r = new hw(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -16768,7 +16856,7 @@ var yD = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), xC(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), RC(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -16791,7 +16879,7 @@ var yD = class {
 			}
 		}
 	}
-}, TD = 4096, ED = class {
+}, HD = 4096, UD = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -16802,7 +16890,7 @@ var yD = class {
 		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await Ow(n, e, t)
+			data: await Gw(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -16810,7 +16898,7 @@ var yD = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && zw(await Aw(r.key, n, t.data), r.origin);
+		return r && nT(await qw(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -16818,20 +16906,20 @@ var yD = class {
 		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
 		this.caches.set(a, o);
 		let s = o.get(r + t);
-		s || (o.size >= TD && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		s || (o.size >= HD && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await ww(r ? await Tw(t) : t)
+			key: await Vw(r ? await Hw(t) : t)
 		})), o.set(r + t, s));
 		try {
 			let t = await s;
-			return t.resource === n && Rw(e, t.origin) ? t : null;
+			return t.resource === n && tT(e, t.origin) ? t : null;
 		} catch (e) {
 			if (o.delete(r + t), ["forbidden", "bad_request"].includes(u(e).code)) return null;
 			throw e;
 		}
 	}
-}, DD = class {
+}, WD = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -16890,22 +16978,22 @@ var yD = class {
 			}), n;
 		});
 	}
-}, OD = 3e3, kD = /* @__PURE__ */ new Map();
-async function AD(e, t, n) {
-	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await pe(r);
-	t && await PD(o, a, t);
+}, GD = 3e3, KD = /* @__PURE__ */ new Map();
+async function qD(e, t, n) {
+	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await me(r);
+	t && await ZD(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: yS,
+		state: IS,
 		device: "",
 		client: null
-	}, l = new GS({
+	}, l = new cC({
 		origin: e,
 		vault: o,
 		deviceName: te(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => zE(),
+		eraseSiteData: async () => nD(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -16918,43 +17006,43 @@ async function AD(e, t, n) {
 		session: c
 	};
 }
-async function jD({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await AD(o, i, a);
+async function JD({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await qD(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new ZS(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(Jx(e));
+		await (n ? new mC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(dS(e));
 	}
-	await MD(s, r), u.device = u.state.device;
-	let d = await FD(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), CS(() => void s.active()), d;
+	await YD(s, r), u.device = u.state.device;
+	let d = await QD(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), BS(() => void s.active()), d;
 }
-async function MD(e, t) {
-	let n = new XS(e.confirmationHost);
+async function YD(e, t) {
+	let n = new pC(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, OD));
+			await new Promise((e) => setTimeout(e, GD));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function ND({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = kD.get(n) ?? new XS((await AD(n)).agent.confirmationHost);
-	kD.set(n, r), await r.confirm(t);
+async function XD({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = KD.get(n) ?? new pC((await qD(n)).agent.confirmationHost);
+	KD.set(n, r), await r.confirm(t);
 }
-async function PD(e, t, n) {
-	let r = await e.get("trust") ?? await Ix(t);
+async function ZD(e, t, n) {
+	let r = await e.get("trust") ?? await $x(t);
 	if (!r) throw new l("no_accounts");
-	await e.put("trust", await Fx(r, n));
+	await e.put("trust", await Qx(r, n));
 }
-async function FD(e, t, n, r) {
-	return wD.start({
+async function QD(e, t, n, r) {
+	return VD.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new ED(() => t.keys()),
-		outbox: new DD(n, r),
+		keyring: new UD(() => t.keys()),
+		outbox: new WD(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -16967,42 +17055,42 @@ async function FD(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function ID() {
+function $D() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function LD({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return RD(e, r, async (e) => e.signInWithKey(t, await yl(n)));
+async function eO({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return tO(e, r, async (e) => e.signInWithKey(t, await El(n)));
 }
-async function RD(e, t, n) {
-	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ve();
-	t && await PD(a, i, t);
-	let o = null, s = new GS({
+async function tO(e, t, n) {
+	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ye();
+	t && await ZD(a, i, t);
+	let o = null, s = new cC({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: ID(),
+		alone: $D(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(Jx(e)), o = await FD(r, s, a, ID());
+		await s.start(), await n(s).catch(dS(e)), o = await QD(r, s, a, $D());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function zD({ server: e, assertion: t, identityFingerprint: n }) {
-	return RD(e, n, async (e) => {
+function nO({ server: e, assertion: t, identityFingerprint: n }) {
+	return tO(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { l as Failure, hS as Meeting, c as SottoRoom, ND as confirmSignIn, LD as connectBot, jD as connectMessaging, zD as connectSignedUser, Ex as isBot, mS as join, bT as locateMatches, vS as resetLinks };
+export { l as Failure, MS as Meeting, c as SottoRoom, XD as confirmSignIn, eO as connectBot, JD as connectMessaging, nO as connectSignedUser, Ux as isBot, jS as join, LT as locateMatches, FS as resetLinks };

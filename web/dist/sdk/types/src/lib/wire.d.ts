@@ -67,7 +67,10 @@ export interface JoinRequest {
      * Otherwise the host waits in the lobby.
      */
     unencrypted?: boolean;
-    /** Extensions of end-to-end encryption that the client supports, as in its MLS credential. At most 16 items. */
+    /**
+     * Extensions of end-to-end encryption that the client supports, as in its MLS credential, and "av1" if it has decoded
+     * encrypted AV1 in a test. At most 16 items.
+     */
     features?: string[];
     /**
      * URI of the KMS resource that keys a PERC meeting (RFC 8723), for native clients. Excludes e2ee. At most 400 bytes.
@@ -89,7 +92,10 @@ export interface Publication {
      * 16 characters.
      */
     codec?: string;
-    /** Send three simulcast layers. Video only. */
+    /**
+     * Send up to three simulcast layers, the lowest first. Video only. A camera's layers differ in size, and a screen's
+     * in frame rate.
+     */
     simulcast?: boolean;
     /** Start muted. */
     muted?: boolean;
@@ -177,8 +183,8 @@ export interface ViewRequest {
     /** The tracks whose rendering has changed. At most 64 items. */
     views: TrackView[];
     /**
-     * Maximum number of video tracks to receive at once; unchanged if omitted. The server also applies its own limit, and
-     * selects the tracks.
+     * Maximum number of video tracks to receive at once; unchanged if omitted or 0. The server also applies its own
+     * limit, and selects the tracks.
      */
     videos?: number;
 }
@@ -828,6 +834,8 @@ export interface Participant {
     colleague?: boolean;
     /** In the room of a space: the participant is not signed in as one of its members. */
     nonMember?: boolean;
+    /** Whether the client has declared the feature "av1". */
+    decodesAv1?: boolean;
     /** Application-defined metadata from the join token. */
     metadata?: string;
     /** The user's ID in the application that signed the join token. */

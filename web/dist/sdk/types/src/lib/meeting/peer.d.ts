@@ -24,6 +24,7 @@ export declare class Peer {
     private readonly wanted;
     private readonly serverAddress;
     private readonly audioLimit;
+    private reducedCamera;
     private chain;
     private end;
     private readonly ended;
@@ -41,6 +42,7 @@ export declare class Peer {
     private transceiver;
     private sender;
     private limitAudio;
+    private watchCamera;
     private tune;
     private after;
 }

@@ -26,6 +26,7 @@ export declare class Publishing {
     private readonly scalability;
     private mode;
     private forcedCodec;
+    private sharesAV1;
     private microphoneReplacedAt;
     private session;
     private readonly ids;
@@ -52,6 +53,7 @@ export declare class Publishing {
     modeFor(source: Source): string;
     /** Publishes the video again if its codec is not among these, and applies `bitrateLimits`. An empty list allows any codec. */
     restrictCodec(codecs: string[]): void;
+    private republish;
     set(source: OwnSource, on: boolean): Promise<void>;
     /**
      * Switches to a device and remembers it, unless it fails to open. The current device is restarted.

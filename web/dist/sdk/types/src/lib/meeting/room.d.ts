@@ -53,6 +53,7 @@ export declare class Room {
     private plain;
     private stopReporting;
     private recovery;
+    private packets;
     private views;
     private sizes;
     private subscribed;

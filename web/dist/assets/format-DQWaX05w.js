@@ -1,2 +1,0 @@
-
-import{br as e,or as t}from"./index-C-ax11J3.js";import{t as n}from"./recordinglist-RyhJgmAg.js";var r=t=>new Date(t).toLocaleString(e(),{dateStyle:`medium`,timeStyle:`short`});function i(e,r){let i=Math.ceil(e),[a,o,s]=[Math.floor(i/3600),Math.floor(i/60)%60,i%60],c=(a?[a,o,s]:[o,s]).map((e,t)=>String(e).padStart(t?2:1,`0`)).join(`:`);return n(`recordings.details`,{duration:c,size:t(Math.max(.1,r/1e6),1)})}export{i as n,r as t};

@@ -1,2 +1,0 @@
-
-export{n as sendStoredChanges}from"./leases-DoM3nUll.js";

@@ -1,2 +1,0 @@
-
-import{_ as e,h as t,n}from"./playerdialog-CH5PoUUf.js";import{In as r,Mn as i,an as a,er as o}from"./index-C-ax11J3.js";function s(s,c,l,u){r(o(i,{name:`recording-player`,title:s,children:o(n,{source:l?{id:c,openVideo:async n=>e.open(await t(c,!1),a(l),u,n),getFileKey:async()=>a(l)}:c,title:s})}))}export{s as playPostedRecording};

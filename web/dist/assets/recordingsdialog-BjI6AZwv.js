@@ -1,2 +1,0 @@
-
-import"./playerdialog-CH5PoUUf.js";import{Mn as e,_r as t,er as n}from"./index-C-ax11J3.js";import{n as r,t as i}from"./recordinglist-By1EPLWz.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?n(e,{name:`recordings`,title:t(`recordings.title`),onClose:()=>a.dialog(``),children:n(i,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,2 +1,0 @@
-
-function e(){let e=e=>{let t=Number(new URLSearchParams(location.search).get(e));return Number.isSafeInteger(t)&&t>0?t:0};return{space:location.pathname.split(`/`)[2]??``,thread:e(`thread`),message:e(`message`)}}function t(e,t=0,n=0){let r=[t&&`thread=${t}`,n&&`message=${n}`].filter(Boolean).join(`&`);return`/messages/${e}${r&&`?${r}`}`}export{e as n,t};

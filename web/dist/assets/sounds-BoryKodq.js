@@ -1,2 +1,0 @@
-
-export{n as playSound}from"./sounds-Cnz8wfgM.js";
