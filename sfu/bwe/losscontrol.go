@@ -81,7 +81,8 @@ func (l *lossControl) countPackets(f *flight, certainBefore, now int64) {
 		if r.state&received != 0 {
 			l.passed = at
 		}
-		if r.probe != NoProbe || at < l.after || at-l.sample.last > probeIdle || at-l.passed > outageTime {
+		isOutage := at-l.passed > outageTime && l.before == 0 // at a trial's low rate, a burst of loss lasts as long
+		if r.probe != NoProbe || at < l.after || at-l.sample.last > probeIdle || isOutage {
 			l.sample = lossSample{last: at}
 			continue
 		}

@@ -119,7 +119,7 @@ func TestScreenKeepsUp(t *testing.T) {
 
 // Each attempt to show video costs a key frame, for every other viewer of that layer too.
 func TestLinkBelowTheLowestLayer(t *testing.T) {
-	for rate, keyFrames := range map[float64]int{100: 8, 150: 4} {
+	for rate, keyFrames := range map[float64]int{100: 8, 150: 6} {
 		n := newNetwork(t, 1, 25*ms)
 		n.addCamera()
 		n.play(5 * sec)
