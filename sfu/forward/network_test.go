@@ -238,6 +238,7 @@ type cubic struct {
 	window, plateau float64 // in segments
 	epoch           float64 // of the last reduction; 0 in slow start
 	segments        []segment
+	fixed           bool // the window stays, and keeps a queue standing as BBR's does
 	hyStart         bool // a queue ends slow start, as in Linux
 }
 
@@ -250,6 +251,7 @@ func (c *cubic) advance(link *accesslink.Link, now, back float64) {
 	for len(c.segments) > 0 && c.segments[0].acknowledged <= now {
 		s := c.segments[0]
 		switch c.segments = c.segments[1:]; {
+		case c.fixed:
 		case s.lost && s.sent > c.epoch:
 			c.plateau, c.window, c.epoch = c.window, max(0.7*c.window, 2), now
 		case s.lost:

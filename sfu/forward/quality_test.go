@@ -150,3 +150,45 @@ func TestVideoReturnsAfterAnOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestVideoMovesBesideAStandingQueue(t *testing.T) {
+	for _, window := range []float64{14, 24} {
+		n := newNetwork(t, 1, ms)
+		n.addCamera()
+		n.setLink(newBottleneck(1500, 300))
+		n.play(8 * sec)
+		n.download = &cubic{window: window, fixed: true}
+		during := n.measure(25 * sec)
+		n.download = nil
+		after := n.measure(10 * sec)
+		if t.Log(window, during, after); during.frozen > 0.2 || after.frozen > 0.05 {
+			t.Errorf("a window of %v segments freezes video", window)
+		}
+	}
+}
+
+func TestSlidesBesideACameraOnANarrowLink(t *testing.T) {
+	for _, rate := range []float64{250, 400} {
+		n := newNetwork(t, 1, 5*ms)
+		n.setLink(newBottleneck(rate, 300))
+		var due [2]int64
+		var sharing bool
+		screen := n.addVideo(true, func(layer int, key bool) int {
+			if !sharing || layer == 2 || n.now < due[layer] {
+				return 0
+			}
+			if due[layer] = n.now + sec; key || n.now/sec%15 == 0 {
+				return 35_000
+			}
+			return 700
+		})
+		n.addCamera()
+		n.play(8 * sec)
+		sharing = true
+		n.play(8 * sec)
+		o := n.measure(30 * sec)
+		if t.Log(rate, o, screen.keyFrames); o.longestLag > 6*sec || screen.keyFrames[0] > 3 {
+			t.Errorf("%v kbit/s: the slides are late, or cost key frames", rate)
+		}
+	}
+}

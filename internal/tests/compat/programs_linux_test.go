@@ -18,7 +18,7 @@ func TestCommandsOfSmallPrograms(t *testing.T) {
 	for _, program := range []string{"sotto-edge", "sotto-turn"} {
 		for _, parent := range []string{"", "ctl "} {
 			help := must.Get(exec.Command(lab.Program(t, program), strings.Fields(parent+"--help")...).Output())(t)
-			_, commands, _ := strings.Cut(strings.ReplaceAll(string(help), "\n  "+parent, "\n  "), "Commands:")
+			commands := strings.ReplaceAll(string(help), "\n  "+parent, "\n  ")
 			for _, m := range command.FindAllStringSubmatch(commands, -1) {
 				found = append(found, program+" "+parent+m[1])
 			}
