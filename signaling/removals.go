@@ -54,19 +54,22 @@ func (m *roomRemovals) storeRecords(ctx context.Context) *wire.Error {
 	if refusal != nil {
 		m.room.mu.Lock()
 		defer m.room.mu.Unlock()
-		m.saveLater()
+		m.saveAfter(100 * time.Millisecond) // its sweep must not end the caller's session before the reply is queued
 	}
 	return refusal
 }
 
 // saveLater writes the records until the Directory has them, also after the room has emptied, or until the
 // Service stops. The room's lock is held.
-func (m *roomRemovals) saveLater() {
+func (m *roomRemovals) saveLater() { m.saveAfter(0) }
+
+func (m *roomRemovals) saveAfter(delay time.Duration) {
 	r := m.room
 	if m.unsaved++; m.unsaved > 1 {
 		return
 	}
 	r.svc.work.Go(func() {
+		time.Sleep(delay)
 		for {
 			r.mu.Lock()
 			requests := m.unsaved
