@@ -76,9 +76,12 @@ func (c *Command) start(ctx context.Context, database string) (*service, error) 
 		return nil, err
 	}
 	err = s.Await(ctx, func() (bool, error) {
-		if _, err := os.Stat(filepath.Join(s.data, "kms.sock")); err != nil {
-			return false, nil // not yet
+		// The socket's file exists a moment before the server listens on it.
+		conn, err := door.Dial(filepath.Join(s.data, "kms.sock"))(ctx)
+		if err != nil {
+			return false, nil
 		}
+		_ = conn.Close()
 		text, err := os.ReadFile(filepath.Join(s.data, "certificate.pem"))
 		s.roots = x509.NewCertPool()
 		return s.roots.AppendCertsFromPEM(text), err
