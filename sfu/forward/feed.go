@@ -112,7 +112,7 @@ func (f *feed) sendPacket(l *Layer, packet []byte, ext int64, late bool) {
 func (f *feed) detectSpeech(l *Layer, packet []byte) bool {
 	var h rtp.Header
 	if id := l.peer.ext.AudioLevel; id != 0 && h.Parse(packet) {
-		if level, voice, ok := rtp.ParseAudioLevel(h.Extension(id)); ok && speaker.Active(level, voice) {
+		if level, voice, ok := rtp.ParseAudioLevel(h.Extension(id)); ok && speaker.Active(level, voice) || !ok && !h.Padding { // without a level, it may be speech
 			f.speechAt = l.lastAt
 		}
 	}

@@ -63,6 +63,9 @@ type Leg struct {
 	clock     int64 // clock rate of the last packet
 	waiting   int64 // since when it waits for a key frame; 0: it does not
 
+	screenKey uint32 // timestamp of the last key frame that left the queue for screens
+	lateUntil int64  // see screenLate
+
 	legRepair
 	legReports
 }
@@ -160,7 +163,7 @@ func (l *Leg) Bind(t *Track, now int64) {
 		l.track.removeLeg(l, now)
 	}
 	l.peer.out.pace.drop(l, now)
-	l.track, l.immediate = t, [MaxLayers]bool{}
+	l.track, l.immediate, l.lateUntil = t, [MaxLayers]bool{}, 0
 	l.restart(now)
 	l.sel.SetTarget(layer.None)
 	if t != nil {
@@ -391,6 +394,8 @@ func (l *Leg) send(p *packet, stamp layer.Stamp, now int64) {
 		if !protected && stamp.Marker(&p.info) && !l.peer.out.narrow(now) {
 			l.echo(number, now)
 		}
+	} else if l.ended && l.kind == rtp.KindVideo && l.view.Screen { // the next frame may reveal its loss only after the history has dropped it
+		l.copied(id, number, now)
 	}
 }
 

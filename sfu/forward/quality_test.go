@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	pionrtcp "github.com/pion/rtcp"
+
 	"github.com/sotto-edge/sotto/internal/lab/accesslink"
 )
 
@@ -190,5 +192,81 @@ func TestSlidesBesideACameraOnANarrowLink(t *testing.T) {
 		if t.Log(rate, o, screen.keyFrames); o.longestLag > 6*sec || screen.keyFrames[0] > 3 {
 			t.Errorf("%v kbit/s: the slides are late, or cost key frames", rate)
 		}
+	}
+}
+
+// The link falls below the bitrate of the lowest layer, or of a sender that has only one.
+func TestScreenOnALinkBelowItsBitrate(t *testing.T) {
+	for _, c := range []struct {
+		rate       float64
+		single     bool
+		longestLag int64
+	}{{450, false, 10 * sec}, {250, false, 18 * sec}, {1000, true, 6 * sec}, {600, true, 8 * sec}} {
+		var mean outcome
+		seeds := max(limitRuns[uint64](6), 3)
+		for seed := range seeds {
+			n := newNetwork(t, seed, (1+24*int64(seed%2))*ms)
+			screen := n.addScreen(20_000, func() bool { return true })
+			if c.single {
+				sendOnlyUpperLayer(screen)
+			}
+			if seed%3 > 0 {
+				n.addCamera()
+			}
+			n.setLink(newBottleneck(1000, 250))
+			n.play(10*sec + int64(seed)*170*ms)
+			n.setLink(newBottleneck(c.rate, 250+150*float64(seed%2)))
+			n.play(5 * sec)
+			o := n.measure(40 * sec)
+			t.Logf("%+v, seed %d: %v", c, seed, o)
+			mean.dropped, mean.longestLag, mean.keyFrames = mean.dropped+o.dropped/float64(seeds), mean.longestLag+o.longestLag/int64(seeds), max(mean.keyFrames, screen.keyFrames[0])
+		}
+		if mean.dropped > 0.04 || mean.longestLag > c.longestLag || mean.keyFrames > 18 {
+			t.Errorf("%+v: the link overflows, the screen is late, or it costs too many key frames: %v", c, mean)
+		}
+	}
+}
+
+// A browser delays speech to match the video of the same MediaStream, if both have sender reports with a time.
+func TestLateScreenIsNotSynchronized(t *testing.T) {
+	for rate, synchronized := range map[float64]bool{20_000: true, 400: false} {
+		n := newNetwork(t, 1, 5*ms)
+		n.setLink(newBottleneck(rate, 300))
+		screen := n.addVideo(true, func(layer int, _ bool) int {
+			if layer > 0 || n.steps%70 > 6 {
+				return 0
+			}
+			return 500 + int(min(n.now-n.resetAt, 5*sec)/sec*6000)
+		})
+		n.play(20 * sec)
+		source := screen.layers[0]
+		screen.publisher.report(&pionrtcp.SenderReport{SSRC: source.ssrc, NTPTime: 77 << 32, RTPTime: source.ts})
+		n.run(1200 * ms)
+		all := reports[*pionrtcp.SenderReport](n.receiver)
+		if len(all) == 0 || (all[0].NTPTime != 0) != synchronized {
+			t.Errorf("%v kbit/s: reports %v", rate, all)
+		}
+	}
+}
+
+func TestScreenWithOneLayerFindsAFastLink(t *testing.T) {
+	n := newNetwork(t, 1, 25*ms)
+	moves := false
+	screen := n.addScreen(20_000, func() bool { return moves })
+	sendOnlyUpperLayer(screen)
+	n.play(10 * sec)
+	moves = true
+	if o := n.measure(20 * sec); o.longestLag > 2*sec || o.keyFrames > 1 {
+		t.Error(o)
+	}
+}
+
+func sendOnlyUpperLayer(screen *encoder) {
+	both := screen.frameSize
+	screen.frameSize = func(layer int, key bool) int {
+		if layer > 0 {
+			return 0
+		}
+		return both(1, key)
 	}
 }

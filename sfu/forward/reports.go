@@ -233,7 +233,9 @@ func (p *Peer) onKeyRequest(ssrc uint32, now int64) {
 	if l == nil || l.track == nil {
 		return
 	}
-	l.keyRequests++
+	if l.keyRequests++; l.awaitsScreenKey() {
+		return
+	}
 	if at := l.num.layer; at != nil && l.shows(at) {
 		at.wantKey(now)
 		return
@@ -344,7 +346,9 @@ func (p *Peer) sendReports(now int64) bool {
 		if !ok || l.silence.goesOn(uint64(l.packets)) {
 			continue
 		}
-		some = true
+		if some = true; now < l.lateUntil {
+			ntp = 0 // no wallclock (RFC 3550 §6.4.1), or a browser would delay the paired speech to match the screen
+		}
 		l.srMid, l.srAt = rtcp.NTPMiddle(ntp), now
 		b = rtcp.AppendSenderReport(b, rtcp.SenderReport{SSRC: l.ssrc, NTP: ntp, RTPTime: ts, Packets: l.packets, Octets: l.octets}, nil)
 		b = rtcp.AppendSDESCNAME(b, l.ssrc, p.cname)

@@ -18,9 +18,13 @@ const (
 	fullScreenRateAV1 = 800_000
 	// screenBehind is how many frames of a lower layer show that a silent one has stopped.
 	screenBehind = 4
-	// screenPacing is the multiple of the target at which a screen leaves. At a camera's pace, its large frames
-	// would fill the link's queue, which audio shares.
-	screenPacing = 1.2
+	// minScreenRate is the least at which the lowest layer is shown, as a series of key frames.
+	minScreenRate = 100_000
+	// maxScreenBacklog is how long the queued frames may take, apart from the largest. Beyond it, the viewer skips to a key frame.
+	maxScreenBacklog = 2 * second
+	// screenLate is the wait in the queue from which a screen is not synchronized with audio, for screenLateMemory.
+	screenLate       = 300 * millisecond
+	screenLateMemory = 10 * second
 )
 
 // isScreenLive reports whether the screen is being received, and the layer has not stopped on its own.
@@ -47,13 +51,14 @@ func (t *Track) getScreenPixels() uint32 {
 	return cmp.Or(pixels, unknownPixels)
 }
 
-// adjustScreenOffers corrects the candidates of a screen for the budget of its viewer.
-func (l *Leg) adjustScreenOffers(offers []bwe.Candidate, targets []layer.Target, budget uint64) {
+// adjustScreenOffers corrects the candidates of a screen for the budget of its viewer. It reports whether
+// the screen needs all that the link has.
+func (l *Leg) adjustScreenOffers(offers []bwe.Candidate, targets []layer.Target, budget uint64) (short bool) {
 	for i, target := range targets {
 		offer := &offers[i]
 		if target.Stream == targets[0].Stream {
-			if l.slides && l.waits > 0 { // the lowest layer can take longer, which is no reason to stop the cameras
-				offer.Rate = min(offer.Rate, budget/2)
+			if short = offer.Rate > budget/4*3; short || l.isScreenQueued() { // the lowest layer can take longer, or skip frames
+				offer.Rate = min(offer.Rate, max(budget/2, minScreenRate))
 			}
 			continue
 		}
@@ -69,9 +74,53 @@ func (l *Leg) adjustScreenOffers(offers []bwe.Candidate, targets []layer.Target,
 			offer.Rate = max(offer.Rate, needed)
 		}
 	}
+	return short
 }
 
-// slowScreen charges the pacer for the time by which a screen's packet is to take longer than others.
-func (o *sender) slowScreen(size int) {
-	o.pace.spend(int(float64(size) * max(float64(o.pace.rate)/(screenPacing*float64(o.est.Target()))-1, 0)))
+// restrictCameras leaves each camera only its smallest picture.
+func restrictCameras(streams []bwe.Stream) {
+	for i := range streams {
+		for s := &streams[i]; !s.Screen && s.Candidates[len(s.Candidates)-1].Pixels > s.Candidates[0].Pixels; {
+			s.Candidates = s.Candidates[:len(s.Candidates)-1]
+		}
+	}
+}
+
+func (l *Leg) isScreenQueued() bool { return l.slides && l.waits > 0 }
+
+// skipsFrames reports whether a screen takes no further frames until its queue is empty.
+func (l *Leg) skipsFrames(budget uint64) bool {
+	if !l.isScreenQueued() {
+		return false
+	}
+	var total, largest, frame int64
+	var timestamp uint32
+	for i, queue := 0, &l.peer.out.pace.slides; i < queue.n; i++ {
+		if x := queue.get(i); x.leg == l && x.verdict != layer.Drop {
+			if x.p.h.Timestamp != timestamp {
+				frame, timestamp = 0, x.p.h.Timestamp
+			}
+			size := int64(len(x.p.buf.Bytes()))
+			total, frame, largest = total+size, frame+size, max(largest, frame+size)
+		}
+	}
+	return l.sel.Target() == layer.None || 8*(total-largest)*second/maxScreenBacklog > int64(budget)
+}
+
+// awaitsScreenKey reports whether a key frame is being sent, or will be requested when the queue is empty.
+func (l *Leg) awaitsScreenKey() bool {
+	return l.isScreenQueued() && (l.beginning || l.sel.Target() == layer.None || l.peer.out.pace.slides.get(0).p.h.Timestamp == l.screenKey)
+}
+
+// noteScreenPacket follows a packet that leaves the queue. It charges the pacer so that the screen leaves at the
+// target: at a camera's pace, its large frames would fill the link's queue, which audio shares.
+func (l *Leg) noteScreenPacket(x *queued, now int64) {
+	o := &l.peer.out
+	o.pace.spend(int(float64(len(x.p.buf.Bytes())) * max(float64(o.pace.rate)/float64(o.est.Target())-1, 0)))
+	if now-x.at > screenLate {
+		l.lateUntil = now + screenLateMemory
+	}
+	if x.p.info.Key {
+		l.screenKey = x.p.h.Timestamp
+	}
 }

@@ -229,7 +229,7 @@ func (p *Peer) sendPaced(now int64) {
 			return
 		}
 		if x.leg.slides && x.verdict != layer.Drop {
-			p.out.slowScreen(len(x.p.buf.Bytes()))
+			x.leg.noteScreenPacket(&x, now)
 		}
 		p.release(&x, now)
 	}
@@ -346,6 +346,7 @@ func (p *Peer) adapt(now int64) {
 	p.out.adaptAt = now + adaptInterval
 	r := p.router
 	budget, settled := p.budget(now)
+	screenIsShort := false
 	r.streams, r.offers, r.targets, r.offered = r.streams[:0], r.offers[:0], r.targets[:0], r.offered[:0]
 	for _, l := range p.legs {
 		if l.track == nil || l.track.muted || !l.Usable() {
@@ -360,7 +361,7 @@ func (p *Peer) adapt(now int64) {
 			s.Pixels, s.Screen, s.Pinned, s.Speaker = l.view.Pixels, l.view.Screen, l.view.Pinned, l.view.Speaker
 			l.candidates(now)
 			if l.view.Screen {
-				l.adjustScreenOffers(r.offers[from:], r.targets[from:], budget)
+				screenIsShort = l.adjustScreenOffers(r.offers[from:], r.targets[from:], budget) && l.view.Pixels > 0 || screenIsShort
 			}
 			sent := l.sel.Target() // perhaps with fewer temporal layers than were chosen, see below
 			for i, t := range r.targets[from:] {
@@ -381,6 +382,9 @@ func (p *Peer) adapt(now int64) {
 	for len(r.choice) < len(r.streams) {
 		r.choice = append(r.choice, 0)
 	}
+	if screenIsShort {
+		restrictCameras(r.streams)
+	}
 	if r.reduction > 0 || p.reduction > 0 {
 		findLimit(p).restrictStreams(r.streams)
 	}
@@ -400,6 +404,12 @@ func (p *Peer) adapt(now int64) {
 			continue
 		}
 		o.leg.fresh = false
+		if o.leg.skipsFrames(budget) {
+			o.leg.sel.SetTarget(layer.None)
+			if !isShed(o.leg) {
+				continue
+			}
+		}
 		c := r.choice[i]
 		if lowest := r.offers[o.from].Rate; c < 0 && r.streams[i].Pixels > 0 &&
 			(!settled && a.Used < openingRate || shown == 0 && 4*(a.Used+lowest) < 5*budget) {
@@ -429,15 +439,17 @@ func (p *Peer) adapt(now int64) {
 	}
 	if p.out.budget.divide(budget, a.Used, settled); a.Need > 0 {
 		a.Need += uint64(p.out.budget.rate)
+	} else if screenIsShort {
+		a.Need = 2 * budget
 	}
 	p.out.est.Want(cmp.Or(a.Need, p.allowParity(a.Used, now)), now)
 	clear(r.offered)
 }
 
-// sumLowestRates returns the bitrate of the audio and the lowest layer of each visible video.
+// sumLowestRates returns the bitrate of the audio and the lowest layer of each visible camera. A screen can take longer.
 func sumLowestRates(streams []bwe.Stream) (sum uint64) {
 	for i := range streams {
-		if s := &streams[i]; s.Audio || s.Pixels > 0 {
+		if s := &streams[i]; s.Audio || s.Pixels > 0 && !s.Screen {
 			sum += s.Candidates[0].Rate
 		}
 	}

@@ -266,6 +266,9 @@ func (t *Track) best(now int64) *Layer {
 	return nil
 }
 
+// levelObserver is a Speakers that is also told of packets that lack the negotiated audio level.
+type levelObserver interface{ MissLevel(*Track) }
+
 // level feeds the speaker detection from the audio level extension (RFC 6464).
 func (t *Track) level(p *Peer, h *rtp.Header, now int64) {
 	if t.speaker == nil || t.muted || p.ext.AudioLevel == 0 {
@@ -273,6 +276,8 @@ func (t *Track) level(p *Peer, h *rtp.Header, now int64) {
 	}
 	if level, voice, ok := rtp.ParseAudioLevel(h.Extension(p.ext.AudioLevel)); ok {
 		t.speaker.Level(t.speakerID, level, voice, now)
+	} else if observer, ok := t.speaker.(levelObserver); ok && !h.Padding {
+		observer.MissLevel(t)
 	}
 }
 

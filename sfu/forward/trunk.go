@@ -46,6 +46,7 @@ type Trunks struct {
 	port   *trunk.Port // nil: the node is not in a cluster
 	shard  uint16
 	links  []*Link // to the other shards, by index
+	passer shardPasser
 
 	offered map[uint64]*Track  // by name
 	feeds   map[uint64]*feed   // by pull ID
@@ -76,9 +77,15 @@ func (x *Trunks) init(r *Router) {
 	}
 }
 
+// shardPasser is a trunk.Output that also reaches the shards to which there is no Link.
+type shardPasser interface {
+	PassToShard(index int, d *udp.Datagram) bool
+}
+
 // Enable lets the shard send and receive trunk datagrams. links leads to the node's other shards.
 func (x *Trunks) Enable(shard int, out trunk.Output, links []*Link) {
 	x.shard, x.links, x.port = uint16(shard), links, trunk.NewPort(uint16(shard), out)
+	x.passer, _ = out.(shardPasser)
 }
 
 // AddKey accepts datagrams with a key. If node is not empty, tracks are pulled from that node with
@@ -197,6 +204,9 @@ func (r *Router) ReceiveTrunk(d *udp.Datagram, now int64) bool {
 	}
 	if int(shard) < len(x.links) && x.links[shard] != nil {
 		x.links[shard].Forward(d)
+		return true
+	}
+	if shard != x.shard && x.passer != nil && x.passer.PassToShard(int(shard), d) {
 		return true
 	}
 	message, from := x.port.Open(d)
