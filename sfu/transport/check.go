@@ -23,7 +23,8 @@ const (
 	suspectAfter       = 500 * millisecond  // the same while another path is livelier
 	probePatience      = 600 * millisecond  // unanswered for so long: dead, if there is another
 	nominationPatience = second
-	improveWithin      = 5 * second // better paths are taken this long after the first
+	improveWithin      = 5 * second  // better paths are taken this long after the first
+	returnAfter        = 15 * second // and direct UDP from this long after the last change
 
 	pathQuiet      = 10 * second // an unselected path may be replaced after this
 	newPathCost    = 500 * millisecond

@@ -62,3 +62,32 @@ func TestSessionLeavesLostRelay(t *testing.T) {
 		}
 	}
 }
+
+// relayedPort takes the addresses with one port for relayed.
+type relayedPort uint16
+
+func (r relayedPort) IsRelayed(a netip.AddrPort, _ bool) bool { return a.Port() == uint16(r) }
+
+func TestSessionReturnsToDirectUDP(t *testing.T) {
+	w := newWorld(t)
+	n := w.node(1, func(c *transport.Config) { c.Relays = relayedPort(1000) })
+	s, err := n.mux.Open(1, w.now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	relayed := w.client(n, 1000, s.Local())
+	relayed.Priority, relayed.every = 110<<24, sec
+	if err := s.SetRemote(relayed.Remote(), w.now); err != nil {
+		t.Fatal(err)
+	}
+	n.deliver(relayed.Addr, relayed.Request())
+	w.run(8 * time.Second)
+	direct := relayed.also(2000)
+	n.deliver(direct.Addr, direct.Request())
+	for _, want := range []*client{relayed, direct} { // not at once, so that a path that comes and goes costs little
+		if p, _ := s.Path(); p.Remote != want.Addr {
+			t.Errorf("selected %v, want %v", p.Remote, want.Addr)
+		}
+		w.run(15 * time.Second)
+	}
+}

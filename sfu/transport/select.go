@@ -1,5 +1,7 @@
 package transport
 
+import "github.com/sotto-edge/sotto/internal/udp"
+
 // settle is called after everything that may change which path is best, what state
 // the session is in, or when it has to act next.
 func (s *Session) settle(now int64) {
@@ -42,7 +44,7 @@ func (s *Session) count() {
 }
 
 // choose decides which path to nominate: the first that is proven; a better one
-// that turns up soon; and another when the selected one dies. Besides, a path is
+// that turns up soon; UDP in place of TCP or TURN; and another when the selected one dies. Besides, a path is
 // never left: flapping costs more than the second-best path.
 func (s *Session) choose(now int64) {
 	if s.role.yielded {
@@ -78,10 +80,14 @@ func (s *Session) choose(now int64) {
 		s.nominate(best, now, firstRetry)
 	case q.priority > p.priority && now-s.selectedAt < improveWithin && q.canReplace(p, s):
 		s.nominate(best, now, firstRetry)
+	case q.isDirectUDP() && !p.isDirectUDP() && q.priority > p.priority && now-max(s.changedAt, s.selectedAt) >= returnAfter && now-q.consent < second:
+		s.nominate(best, now, firstRetry)
 	case s.suspect(p, q, now) && p.tx.kind == txNone:
 		s.begin(cur, txCheck, firstRetry, now)
 	}
 }
+
+func (p *path) isDirectUDP() bool { return p.addr.Way == udp.Wire && !p.relayed }
 
 // dead reports whether the selected path is not worth staying on when there is
 // another.
@@ -104,6 +110,7 @@ func (s *Session) suspect(p, q *path, now int64) bool {
 func (s *Session) selectPath(i int, now int64) {
 	if s.selected != i {
 		s.mux.counters.PathChanges++
+		s.changedAt = now
 		ReportChange(s)
 	}
 	s.selected, s.role.unconfirmed = i, false

@@ -56,6 +56,7 @@ type Session struct {
 	nominating int    // whose nomination is on its way; -1 for none
 	nomination uint32 // last nomination value used
 	selectedAt int64  // when the current generation got its first selected path
+	changedAt  int64  // of the selected path
 	newPaths   bucket
 	seeksSince int64 // when it began to look for a way, with these credentials; 0: it does not
 	unsettled  bool  // counted in Mux.unsettled
