@@ -116,6 +116,12 @@ func TestBesideIsBounded(t *testing.T) {
 	if f.node.Deliver(p, make([]byte, 4096)) {
 		t.Error("a datagram that is longer than any was taken")
 	}
+	refused := uint64(0)
+	for range 5000 {
+		if !f.node.Deliver(p, []byte{0xff}) {
+			refused++
+		}
+	}
 	close(free)
 	st, err := f.node.Stats(f.ctx)
 	if err != nil {
@@ -125,8 +131,8 @@ func TestBesideIsBounded(t *testing.T) {
 	for _, s := range st.Shards {
 		lost += s.BesideDrops
 	}
-	if lost != 1 {
-		t.Errorf("%d are lost", lost)
+	if lost == 0 || lost != refused {
+		t.Errorf("%d were refused, and %d counted", refused, lost)
 	}
 }
 

@@ -16,6 +16,7 @@ type Resource string
 // The resources of a node's budget.
 const (
 	ResourceThreads  Resource = "threads"
+	ResourceProcess  Resource = "process" // the CPU time of all goroutines
 	ResourceCPUQuota Resource = "cpu_quota"
 	ResourceUplink   Resource = "uplink"
 )
@@ -92,9 +93,11 @@ func (g *sharedGovernor) addSample(demand, media float64, overflowed bool) {
 	g.updateStage()
 }
 
-// sharedResources measures and governs a node's CPU quota and its uplink.
+// sharedResources measures and governs a node's cores, its CPU quota and its uplink.
 type sharedResources struct {
+	process       sharedGovernor
 	quota, uplink sharedGovernor
+	processMeter  cpuquota.ProcessMeter
 	quotaMeter    cpuquota.Meter
 	uplinkMeter   *uplink.Meter
 	excuseIn      int // samples
@@ -102,6 +105,7 @@ type sharedResources struct {
 
 func newSharedResources(uplinkRate int64, base governor) sharedResources {
 	return sharedResources{
+		process:     sharedGovernor{patience: quotaPatience, governor: base},
 		quota:       sharedGovernor{patience: quotaPatience, governor: base},
 		uplink:      sharedGovernor{patience: uplinkPatience, governor: base},
 		quotaMeter:  cpuquota.Meter{Root: os.DirFS("/")},
@@ -116,20 +120,33 @@ func (r *sharedResources) governQuota(u cpuquota.Usage, shards []loadSample) {
 		r.quota.addSample(0, 0, false)
 		return
 	}
-	var media float64
-	var overflowed bool
+	media, overflowed := measureMediaShare(u, shards)
 	for i, s := range shards {
-		media, overflowed = media+s.utilization/u.Cores, overflowed || s.overflowed
 		if u.Throttled {
 			u.Share = max(u.Share, backlogDemand*s.backlog)
 			shards[i] = loadSample{utilization: min(s.utilization, u.Cores, cool), packetRate: s.packetRate}
 		}
 	}
+	r.quota.limit = fmt.Sprintf("%.3g CPUs", u.Cores)
+	r.quota.addSample(u.Share, media, overflowed)
+}
+
+// governProcess covers the work beside the shards, such as reading TCP and TLS, which competes with them for the cores.
+func (r *sharedResources) governProcess(u cpuquota.Usage, shards []loadSample) {
+	media, overflowed := measureMediaShare(u, shards)
+	r.process.limit = fmt.Sprintf("%.3g CPUs", u.Cores)
+	r.process.addSample(u.Share, media, overflowed)
+}
+
+// measureMediaShare returns the share of u.Cores that counts as media, and whether a shard has lost input.
+func measureMediaShare(u cpuquota.Usage, shards []loadSample) (media float64, overflowed bool) {
+	for _, s := range shards {
+		media, overflowed = media+s.utilization/u.Cores, overflowed || s.overflowed
+	}
 	if media >= minMediaShare { // signaling and replication then belong to it
 		media = max(media, u.OwnShare)
 	}
-	r.quota.limit = fmt.Sprintf("%.3g CPUs", u.Cores)
-	r.quota.addSample(u.Share, media, overflowed)
+	return media, overflowed
 }
 
 // governUplink reports whether the bandwidth estimators should ignore the uplink's queue. Otherwise they
@@ -146,15 +163,16 @@ func (r *sharedResources) governUplink(u uplink.Usage) (excuse bool) {
 	return excuse
 }
 
-// govern measures both resources, unless the node is idle. A standby is not: a takeover can fill its uplink at once.
+// govern measures the resources, unless the node is idle. A standby is not: a takeover can fill its uplink at once.
 func (r *sharedResources) govern(n *Node, shards []loadSample, idle bool) {
+	r.governProcess(r.processMeter.Measure(time.Now()), shards)
 	if idle {
 		r.governQuota(cpuquota.Usage{}, nil)
 		r.governUplink(uplink.Usage{})
 		return
 	}
 	r.governQuota(r.quotaMeter.Measure(time.Now()), shards)
-	if r.governUplink(r.uplinkMeter.Measure(time.Now(), countOfferedMedia(n))) || r.quota.reduced {
+	if r.governUplink(r.uplinkMeter.Measure(time.Now(), countOfferedMedia(n))) || r.quota.reduced || r.process.reduced {
 		for _, s := range n.shards {
 			s.post(s.router.ExcuseCongestion)
 		}
@@ -166,7 +184,7 @@ func countOfferedMedia(n *Node) (m uplink.Media) {
 		stats := s.sock.Stats()
 		packets := stats.SentDatagrams + stats.SendDrops
 		m.Packets, m.Dropped = m.Packets+packets, m.Dropped+stats.SendDrops
-		m.Bytes += stats.SentBytes + s.sock.CountDroppedBytes() + frameOverhead*packets + s.carriedBytes.Load()
+		m.Bytes += stats.SentBytes + s.sock.CountDroppedBytes() + frameOverhead*packets + s.tunneledBytes.Load()
 	}
 	return m
 }
@@ -179,6 +197,7 @@ func (r *sharedResources) findScarcest(stage Overload, used float64) (Overload, 
 			stage, budget = g.stage, Budget{resource, g.utilization, g.limit}
 		}
 	}
+	compare(ResourceProcess, &r.process)
 	compare(ResourceCPUQuota, &r.quota)
 	compare(ResourceUplink, &r.uplink)
 	return stage, budget

@@ -109,3 +109,23 @@ func TestNewestConferencesLoseVideoFirst(t *testing.T) {
 		}
 	}
 }
+
+// Reading TLS takes most of the cores, while the shards are far from busy.
+func TestBudgetCountsTheWholeProcess(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		shard      loadSample
+		overloaded bool
+	}{
+		{"media", loadSample{utilization: 0.3, packetRate: 50_000}, true},
+		{"no media", loadSample{}, false},
+	} {
+		r := newSharedResources(0, newTestGovernor(0))
+		for range 20 {
+			r.governProcess(cpuquota.Usage{Cores: 1, Share: 0.85, OwnShare: 0.85}, []loadSample{c.shard})
+		}
+		if stage, budget := r.findScarcest(OverloadNone, c.shard.utilization); (stage != OverloadNone) != c.overloaded || c.overloaded && budget.Resource != ResourceProcess {
+			t.Errorf("%s: stage %v, %+v", c.name, stage, budget)
+		}
+	}
+}

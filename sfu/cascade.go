@@ -24,7 +24,7 @@ type Cascade struct {
 // per Node: a second call would reset the trunks.
 func NewCascade(n *Node, name string) *Cascade {
 	for _, s := range n.shards {
-		s.finish(func(int64) { s.router.Trunks().Enable(s.index, s.sock, s.out) })
+		s.finish(func(int64) { s.router.Trunks().Enable(s.index, s.output, s.out) })
 	}
 	return &Cascade{node: n, name: name, process: random64()}
 }

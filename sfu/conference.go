@@ -60,6 +60,8 @@ type conference struct {
 	id   string
 	age  conferenceAge
 
+	startingOn *shard // see load.starting; guarded by Node.mu
+
 	mu           sync.Mutex
 	endpoints    map[ParticipantID]*endpoint
 	publications map[TrackID]*publication

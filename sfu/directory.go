@@ -25,6 +25,8 @@ type directory struct {
 	changes atomic.Uint64 // of rows
 	changed chan struct{} // has one in it after a change
 
+	tunneled sync.Map // the rows again, by udp.Path without Local, for readers that take no lock
+
 	mu       sync.Mutex
 	rows     rows
 	sessions map[transport.SessionID]*shard
@@ -45,6 +47,23 @@ func (d *directory) change() {
 	case d.changed <- struct{}{}:
 	default:
 	}
+}
+
+// setRow is called under the lock. A nil shard removes the row.
+func (d *directory) setRow(a udp.Path, s *shard) {
+	if a.Local = (netip.Addr{}); s == nil {
+		delete(d.rows[a.Way], a.Remote)
+		d.tunneled.Delete(a)
+	} else if d.rows[a.Way][a.Remote] = s; a.Way != udp.Wire {
+		d.tunneled.Store(a, s)
+	}
+}
+
+// findTunneled is address for a path that is not the socket's.
+func (d *directory) findTunneled(a *udp.Path) *shard {
+	found, _ := d.tunneled.Load(udp.Path{Remote: a.Remote, Way: a.Way})
+	s, _ := found.(*shard)
+	return s
 }
 
 // steered returns the rows of the socket's clients.
@@ -83,7 +102,7 @@ func (d *directory) reassign(ids []transport.SessionID, paths []udp.Path, to *sh
 		d.sessions[id] = to
 	}
 	for _, a := range paths {
-		d.rows[a.Way][a.Remote] = to
+		d.setRow(a, to)
 	}
 	d.change()
 }
@@ -104,14 +123,13 @@ func (d *directory) address(a *udp.Path) *shard {
 func (d *directory) claim(a udp.Path, s *shard) *shard {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	rows := d.rows[a.Way]
-	if owner := rows[a.Remote]; owner != nil {
+	if owner := d.rows[a.Way][a.Remote]; owner != nil {
 		if owner == s {
 			return nil
 		}
 		return owner
 	}
-	rows[a.Remote] = s
+	d.setRow(a, s)
 	if a.Way == udp.Wire {
 		d.guard.Admit(a.Remote)
 	}
@@ -125,7 +143,7 @@ func (d *directory) release(a udp.Path, s *shard) {
 	if d.rows[a.Way][a.Remote] != s {
 		return
 	}
-	delete(d.rows[a.Way], a.Remote)
+	d.setRow(a, nil)
 	if a.Way == udp.Wire {
 		d.guard.Forget(a.Remote)
 	}
@@ -150,7 +168,10 @@ func (n *neighbours) Claim(a udp.Path) bool {
 }
 
 // Release implements transport.Neighbours.
-func (n *neighbours) Release(a udp.Path) { n.node.places.release(a, n.shard) }
+func (n *neighbours) Release(a udp.Path) {
+	n.node.places.release(a, n.shard)
+	n.output.forgetTunnel(a)
+}
 
 // PassAddress implements transport.Neighbours. Strangers' addresses are not remembered: there is no end of them.
 func (n *neighbours) PassAddress(d *udp.Datagram) bool {
@@ -180,6 +201,6 @@ func (n *neighbours) pass(owner *shard, d *udp.Datagram) bool {
 	if owner == nil || owner == n.shard {
 		return false
 	}
-	n.out[owner.index].Forward(d)
+	owner.deliver(d) // a loss is counted
 	return true
 }

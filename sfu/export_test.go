@@ -80,7 +80,8 @@ func Connected(t testing.TB, h Handover, client func() netip.AddrPort) Handover 
 		st.Sessions[i].Transport = append(slices.Clone(b), 0)
 		e.Transport = recv.AppendState(send.AppendState(append(b, 1)))
 	}
-	b, err := st.encode(len(h.b))
+	encoded, err := st.encode(len(h.b))
+	b := encoded.b
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +89,10 @@ func Connected(t testing.TB, h Handover, client func() netip.AddrPort) Handover 
 }
 
 // EncodeHeld encodes the state that a standby would activate.
-func EncodeHeld(s *Standby) ([]byte, error) { return s.state.encode(0) }
+func EncodeHeld(s *Standby) ([]byte, error) {
+	h, err := s.state.encode(0)
+	return h.b, err
+}
 
 // IgnoreShards stops the node from acting on its shards' notices, which come in real time.
 func IgnoreShards(n *Node) { n.notices.close() }
@@ -180,5 +184,6 @@ func Reencode(b []byte, version int) ([]byte, error) {
 		return nil, err
 	}
 	st.Version = version
-	return st.encode(0)
+	encoded, err := st.encode(0)
+	return encoded.b, err
 }

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/internal/system/bufpool"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -27,8 +28,9 @@ const Lease = 4096
 // Handover is a serialized conference: all that another node needs to continue it, hop-by-hop keys
 // included. It cannot be printed or marshalled by accident; Expose returns the bytes.
 type Handover struct {
-	b    []byte
-	copy uint64 // identifies a Copy in the process that made it; else 0
+	b     []byte
+	parts []plain.Part // known only in the process that made it
+	copy  uint64       // identifies a Copy in the process that made it; else 0
 }
 
 // NewHandover takes bytes that came from Expose.
@@ -36,6 +38,9 @@ func NewHandover(b []byte) Handover { return Handover{b: b} }
 
 // Expose returns the bytes, not a copy. They decrypt and forge the media of every session.
 func (h Handover) Expose() []byte { return h.b }
+
+// Parts divides the bytes of an Export, for the replication of changes. Sotto's cluster uses it.
+func (h Handover) Parts() []plain.Part { return h.parts }
 
 // ICE returns the ICE-only copy of the same export. It is empty, and refused by Import, if h is
 // malformed or has the oldest layout.
@@ -104,10 +109,10 @@ func (c *Conference) Export(ctx context.Context, mode HandoverMode) (Handover, e
 	case conf.passThrough:
 		return Handover{}, fmt.Errorf("%w: a pass-through conference cannot be exported", ErrConflict)
 	}
-	var h Handover
+	var number uint64
 	if mode == Copy { // first: even a failed export has moved the lease that a Renew would grant
-		h.copy = copies.Add(1)
-		conf.succession.lastCopy = h.copy
+		number = copies.Add(1)
+		conf.succession.lastCopy = number
 	}
 	st, err := captureState(conf, mode)
 	defer st.releaseCapture()
@@ -115,7 +120,8 @@ func (c *Conference) Export(ctx context.Context, mode HandoverMode) (Handover, e
 		return Handover{}, err
 	}
 	st.Version = st.chooseVersion(conf.succession.readsTrailer(c.node))
-	if h.b, err = st.encode(conf.succession.lastSize); err != nil {
+	h, err := st.encode(conf.succession.lastSize)
+	if h.copy = number; err != nil {
 		return Handover{}, err
 	}
 	conf.succession.lastSize, conf.succession.unchanged = len(h.b), true
@@ -247,11 +253,13 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 		}
 		st.Standbys, st.Bridge = st.indexRanking(c.succession.ranking), c.bridge.encode()
 	}
+	byTrack := make([]listedPreference, len(st.Tracks))
 	for i, x := range all {
 		st.Sessions = append(st.Sessions, x.ice)
 		if st.Media {
 			st.Endpoints[i].Ranking = st.indexRanking(x.e.transport.ranking)
 			captureControl(x.e, &st.Endpoints[i])
+			captureSubscription(&x.e.subscription, &st.Endpoints[i], byTrack)
 		}
 	}
 	return st, err
@@ -279,6 +287,33 @@ func captureMedia(st *conferenceState, e *endpoint, ice sessionState, now int64)
 	}
 }
 
+type listedPreference struct {
+	preference
+	listed bool
+}
+
+// captureSubscription lists the preferences in the order of their tracks, so that consecutive checkpoints differ
+// little. byTrack is scratch memory with an entry for each track, which it leaves empty.
+func captureSubscription(s *subscription, es *endpointState, byTrack []listedPreference) {
+	es.Subscribed = slices.Grow(es.Subscribed, s.available[Audio]+s.available[Video])
+	for _, p := range s.pinned {
+		t := s.getPreference(p)
+		es.Views = append(es.Views, viewState{p.index, int(t.width), int(t.height), true})
+	}
+	for p, pref := range s.listPreferences {
+		byTrack[p.index] = listedPreference{pref, true}
+	}
+	for i, pref := range byTrack {
+		if pref.subscribed {
+			es.Subscribed = append(es.Subscribed, i)
+		}
+		if pref.listed && !pref.pinned && pref.tile != defaultPreference.tile {
+			es.Views = append(es.Views, viewState{i, int(pref.width), int(pref.height), false})
+		}
+	}
+	clear(byTrack)
+}
+
 // captureControl adds what the conference's lock guards.
 func captureControl(e *endpoint, es *endpointState) {
 	es.ID, es.Label, es.State, es.Videos = e.id, e.label, e.transport.state, e.subscription.maxVideos
@@ -295,19 +330,6 @@ func captureControl(e *endpoint, es *endpointState) {
 		es.Data = e.data.Export()
 	}
 
-	es.Subscribed = slices.Grow(es.Subscribed, e.subscription.available[Audio]+e.subscription.available[Video])
-	for _, p := range e.subscription.pinned {
-		t := e.subscription.getPreference(p)
-		es.Views = append(es.Views, viewState{p.index, int(t.width), int(t.height), true})
-	}
-	for p, pref := range e.subscription.listPreferences {
-		if pref.subscribed {
-			es.Subscribed = append(es.Subscribed, p.index)
-		}
-		if !pref.pinned && pref.tile != defaultPreference.tile {
-			es.Views = append(es.Views, viewState{p.index, int(pref.width), int(pref.height), false})
-		}
-	}
 	for i, p := range e.publications {
 		ps := &es.Own[i]
 		ps.ID, ps.Source, ps.Simulcast, ps.Encrypted, ps.Muted = p.id, p.source, p.simulcast, p.encrypted, p.muted

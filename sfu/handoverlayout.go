@@ -47,12 +47,13 @@ func (s *conferenceState) chooseVersion(readsTrailer bool) int {
 }
 
 // encode serializes the state. A good guess of its size avoids leaving keys in outgrown buffers.
-func (s *conferenceState) encode(size int) ([]byte, error) {
+func (s *conferenceState) encode(size int) (Handover, error) {
 	w := plain.NewWriter(bufpool.Get(max(size+size/8, 4096)))
+	w.TrackParts()
 	if s.code(w); s.Version == versionTrailer {
 		s.writeTrailer(w)
 	}
-	return w.Bytes(), w.Err()
+	return Handover{b: w.Bytes(), parts: w.Parts()}, w.Err()
 }
 
 // decodeHandover parses and validates b. The result aliases b.
@@ -190,13 +191,14 @@ func codeNested(c *plain.Coder, size int, code func(*plain.Coder)) {
 		inner = plain.NewReader(blob)
 	} else {
 		inner = plain.NewWriter(bufpool.Get(size))
+		inner.TrackParts()
 	}
 	inner.UseVarints()
 	if code(inner); inner.End() != nil {
 		c.Fail()
 	}
 	if blob = inner.Bytes(); !c.Reading() {
-		c.Blob(&blob)
+		c.NestedBlob(&blob, inner.Parts())
 		bufpool.Put(blob)
 	}
 }
@@ -216,6 +218,8 @@ func (s *conferenceState) codeEndpoint(c *plain.Coder, e *endpointState) {
 	if c.Reading() {
 		s.reuseLists(e)
 	}
+	c.BeginOwned(plain.Owner{Kind: 'e', ID: string(e.ID)})
+	defer c.EndOwned()
 	plain.Text(c, &e.ID)
 	plain.Text(c, &e.Label)
 	plain.Int(c, &e.Session)

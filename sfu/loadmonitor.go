@@ -8,8 +8,11 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 )
 
-// quietUtilization is the utilization below which the monitor leaves the shards asleep.
-const quietUtilization = 0.2
+// The monitor leaves all shards asleep if each is below quietUtilization, and always one below idleUtilization.
+const (
+	quietUtilization = 0.2
+	idleUtilization  = 0.01
+)
 
 // loadMonitor samples the node's resources, applies the decisions of their governors and balances the shards.
 type loadMonitor struct {
@@ -70,7 +73,7 @@ func (m *loadMonitor) sampleShards() []loadSample {
 	samples, quiet := make([]loadSample, len(m.last)), !m.isOverloaded()
 	for i, s := range m.node.shards {
 		last, now := &m.last[i], m.node.now()
-		busy, drops := s.busy(now), s.sock.Stats().ReceiveDrops
+		busy, drops := s.busy(now), s.sock.Stats().ReceiveDrops+s.inbox.dropped.Load()+s.inboundLinkDrops.Load()
 		samples[i] = loadSample{utilization: min(max(float64(busy-last.busy)/float64(now-last.at), 0), 1), overflowed: drops != last.drops}
 		last.at, last.busy, last.drops = now, busy, drops
 		quiet = quiet && samples[i].utilization < quietUtilization
@@ -79,6 +82,9 @@ func (m *loadMonitor) sampleShards() []loadSample {
 		return samples
 	}
 	for i, s := range m.node.shards {
+		if samples[i].utilization < idleUtilization && m.governors[i].stage == OverloadNone {
+			continue
+		}
 		s.finish(func(now int64) {
 			last, c := &m.last[i], &s.router.Counters
 			packets := c.PacketsIn + c.Mirrored + c.PacketsOut
@@ -93,7 +99,7 @@ func (m *loadMonitor) sampleShards() []loadSample {
 
 // governShards publishes the node's state, and reduces or restores video.
 func (m *loadMonitor) governShards(samples []loadSample) {
-	n, shared := m.node, max(m.shared.quota.reduction, m.shared.uplink.reduction)
+	n, shared := m.node, max(m.shared.process.reduction, m.shared.quota.reduction, m.shared.uplink.reduction)
 	levels, used := make([]int, len(samples)), 0.0
 	for i, sample := range samples {
 		m.governors[i].addSample(sample) // may take n.mu
@@ -104,10 +110,10 @@ func (m *loadMonitor) governShards(samples []loadSample) {
 		levels[i], used = g.reduction, used+g.utilization/float64(len(samples))
 	}
 	n.overload, n.budget = m.shared.findScarcest(findLeastOverload(n.loads), used)
-	n.used = BudgetStats{Threads: used, CPUQuota: m.shared.quota.utilization, Uplink: m.shared.uplink.utilization}
+	n.used = BudgetStats{Threads: used, Process: m.shared.process.utilization, CPUQuota: m.shared.quota.utilization, Uplink: m.shared.uplink.utilization}
 	n.mu.Unlock()
 	n.quotaPercent.Store(int64(100 * m.shared.quota.utilization))
-	if max(used, m.shared.quota.utilization) >= cool {
+	if max(used, m.shared.process.utilization, m.shared.quota.utilization) > cool {
 		gcdefer.Relax()
 	}
 
@@ -137,6 +143,9 @@ func (m *loadMonitor) logChange(before, load Load) {
 	}
 }
 
+// unbalanced is the utilization from which whole conferences move, so that the shard never gets overloaded.
+const unbalanced = 0.6
+
 // balanceInterval lets the smoothed loads follow a move before the next one.
 const balanceInterval = int64(3 * time.Second)
 
@@ -146,7 +155,7 @@ func (m *loadMonitor) balanceShards() {
 	if share == 0 || n.now() < m.balanceAt {
 		return
 	}
-	if moved := (migration{n.shards[from], n.shards[to]}).moveShare(share); moved > 0 {
+	if moved := (migration{n.shards[from], n.shards[to]}).moveShare(share, m.governors[from].stage != OverloadNone); moved > 0 {
 		n.log.Info("sfu: sessions moved off a busy shard", "from", from, "to", to, "sessions", moved)
 	}
 	m.balanceAt = n.now() + balanceInterval
@@ -157,7 +166,7 @@ func (m *loadMonitor) balanceShards() {
 func planBalance(governors []governor) (from, to int, share float64) {
 	from, to = -1, -1
 	for i, g := range governors {
-		if g.stage != OverloadNone && (from < 0 || g.packetRate > governors[from].packetRate) {
+		if (g.stage != OverloadNone || g.utilization >= unbalanced) && (from < 0 || g.packetRate > governors[from].packetRate) {
 			from = i
 		}
 		if g.stage == OverloadNone && g.utilization < cool && (to < 0 || g.packetRate < governors[to].packetRate) {

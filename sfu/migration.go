@@ -16,8 +16,8 @@ type migration struct{ from, to *shard }
 const maxMovedConferences = 16
 
 // moveShare moves about the given share of the source shard's load, and returns the number of moved
-// sessions. It prefers whole conferences, whose media continues without a key frame.
-func (m migration) moveShare(share float64) (moved int) {
+// sessions. It prefers whole conferences, whose media continues without a key frame, and splits one only with maySplit.
+func (m migration) moveShare(share float64, maySplit bool) (moved int) {
 	type group struct {
 		conf   *conference
 		weight float64
@@ -39,7 +39,7 @@ func (m migration) moveShare(share float64) (moved int) {
 			left, count = left-g.weight, count+1
 		}
 	}
-	if left > wanted/2 && groups[0].weight > wanted+wanted/4 {
+	if maySplit && left > wanted/2 && groups[0].weight > wanted+wanted/4 {
 		moved += m.moveConference(groups[0].conf, left/groups[0].weight)
 	}
 	return moved
@@ -75,6 +75,7 @@ func (m migration) moveConference(c *conference, share float64) (moved int) {
 	if endpoints = dropPartialTransports(endpoints[:int(share*float64(len(endpoints)))]); len(endpoints) == 0 {
 		return 0
 	}
+	c.node.links.connectMigration(m.from, m.to)
 	unbound := m.unbindCrossingSlots(c, endpoints)
 	m.from.finish(func(now int64) {
 		for range linkRoom / batchSize { // requests of closed mirrors still refer to the tracks
@@ -138,8 +139,12 @@ func (m migration) transferEndpoints(c *conference, endpoints []*endpoint) bool 
 	}
 	n := c.node
 	m.from.router.MovePeers(peers, m.to.router, func() forward.Speakers { return newEar(m.to, c) }, n.now())
-	m.from.sock.Flush() // before the other shard sends later packets
-	n.places.reassign(ids, transport.MoveSessions(sessions, m.to.mux), m.to)
+	m.from.output.flushRound() // before the other shard sends later packets
+	paths := transport.MoveSessions(sessions, m.to.mux)
+	n.places.reassign(ids, paths, m.to)
+	for _, p := range paths {
+		m.from.output.forgetTunnel(p)
+	}
 	for _, e := range endpoints {
 		e.shard = m.to
 		for _, p := range e.publications {

@@ -16,7 +16,8 @@ func (p *publication) reach(s *shard) *mirrored {
 	if m == nil {
 		m = &mirrored{origin: p.media, track: p.media}
 		if at := p.owner.shard; at != s {
-			m.mirror = forward.NewMirror(p.media, s.router, at.out[s.index], s.out[at.index], p.muted)
+			forth, back := s.node.links.connectShards(at, s)
+			m.mirror = forward.NewMirror(p.media, s.router, forth, back, p.muted)
 			m.track = m.mirror.Track()
 			at.post(func(int64) { m.origin.AddMirror(m.mirror) })
 			p.owner.conf.legs.newMirrors[at] = true

@@ -7,7 +7,7 @@
 //
 // Guarantees:
 //   - Every method is safe for concurrent use.
-//   - Events are delivered in order from one goroutine.
+//   - Events are delivered in order, one at a time.
 //   - Close returns after every goroutine that the package started has exited.
 //
 // Control is separate from media. Membership, publications, subscriptions and offers belong to the
@@ -35,9 +35,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu/data"
-	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
@@ -59,7 +59,7 @@ var (
 	ErrUnsupportedCodec = errors.New("sfu: unknown codec")
 )
 
-// Observer takes the events of a Node, in order, from one goroutine. It must not block.
+// Observer takes the events of a Node, in order and one at a time. It must not block.
 type Observer interface{ Event(Event) }
 
 type nobody struct{}
@@ -126,6 +126,8 @@ type Config struct {
 		// ReadsTrailer reports whether the next owner has announced that it reads the trailer of a
 		// Handover. It gets the ID of the first standby, or an empty one.
 		ReadsTrailer func(standby string) bool
+		// ConcurrentEvents lets the Observer get the events of different conferences at the same time.
+		ConcurrentEvents bool
 	}
 }
 
@@ -185,11 +187,11 @@ type Node struct {
 	epoch       time.Time   // zero of the packet clock, which all shards share
 
 	places   directory
-	carried  *outbound // nil without Beside
-	relayed  *outbound // nil without Relay
-	carriers [udp.Ways]atomic.Pointer[Carrier]
+	links    linkTable
+	relayed  *relayQueue
+	carriers [udp.Ways]atomic.Pointer[tunnel.Opener]
 	data     *data.Hub
-	mail     mailbox[Event]
+	mail     eventQueues
 	notices  mailbox[notice]
 
 	mu          sync.Mutex // taken under a conference's lock, never the other way round
@@ -214,7 +216,7 @@ type Node struct {
 	scores    scores
 	closeOnce sync.Once
 	threads   sync.WaitGroup // of the shards
-	helpers   sync.WaitGroup // deliver, listen and carry
+	helpers   sync.WaitGroup // listen
 }
 
 // NewNodeOn is NewNode on a group of sockets that the caller has opened, with one shard for each.
@@ -227,7 +229,8 @@ func NewNodeOn(group []*udp.Socket, cfg Config, log *slog.Logger) (*Node, error)
 	n := &Node{cfg: cfg, log: log, epoch: time.Now(), conferences: make(map[string]*conference), closing: make(chan struct{})}
 	n.data = data.NewHub(cfg.Data, n.dataClosed)
 	n.places.init()
-	n.mail.init()
+	n.mail.observer, n.mail.byConference, n.mail.queues = cfg.Observer, cfg.Internal.ConcurrentEvents, map[string][]Event{}
+	n.relayed = newRelayQueue()
 	n.notices.init()
 	if err := n.start(group); err != nil {
 		n.abandon()
@@ -242,18 +245,6 @@ func (n *Node) start(group []*udp.Socket) error {
 		return fmt.Errorf("sfu: open media port: %w", err)
 	}
 	n.loads, n.sampled.busy, n.standbys.sessions = make([]load, len(n.shards)), make([]int64, len(n.shards)), make([]int, len(n.shards))
-	for _, s := range n.shards {
-		s.in, s.out = make([]*forward.Link, len(n.shards)), make([]*forward.Link, len(n.shards))
-	}
-	for i, s := range n.shards {
-		for j, to := range n.shards {
-			if i != j {
-				l := forward.NewLink(max(minLink, linkRoom/(len(n.shards)-1)))
-				s.out[j], to.in[i] = l, l
-			}
-		}
-	}
-	n.openBeside()
 	cands, err := candidates(&n.cfg, n.LocalAddr())
 	if err != nil {
 		return err
@@ -287,13 +278,8 @@ func (n *Node) start(group []*udp.Socket) error {
 	}
 	n.assessor.Add(1)
 	go n.assess()
-	n.helpers.Add(2)
-	go n.deliver()
+	n.helpers.Add(1)
 	go n.listen()
-	if n.carried != nil {
-		n.helpers.Add(1)
-		go n.carry()
-	}
 	for _, s := range n.shards {
 		s.born = n.now()
 	}
@@ -303,12 +289,6 @@ func (n *Node) start(group []*udp.Socket) error {
 	}
 	return nil
 }
-
-// Room for what crosses, in parcels of 2 KiB: as much as one shard is sent in some tens of milliseconds, in links from all others.
-const (
-	linkRoom = 1024
-	minLink  = 64
-)
 
 // abandon closes what a failed start has opened; nothing runs yet.
 func (n *Node) abandon() {
@@ -371,11 +351,10 @@ func (n *Node) Close() error {
 			s.stop()
 		}
 		n.threads.Wait()
-		n.carried.close()
 		n.relayed.close()
 		n.notices.close()
-		n.mail.close()
 		n.helpers.Wait()
+		n.mail.close()
 	})
 	return nil
 }
@@ -449,18 +428,4 @@ func (n *Node) live() []*conference {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Collect(maps.Values(n.conferences))
-}
-
-// deliver hands events to the observer until the mailbox is closed and empty.
-func (n *Node) deliver() {
-	defer n.helpers.Done()
-	for range n.mail.came {
-		batch, ok := n.mail.poll()
-		for _, e := range batch {
-			n.cfg.Observer.Event(e)
-		}
-		if !ok {
-			return
-		}
-	}
 }

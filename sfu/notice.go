@@ -28,6 +28,7 @@ type notice struct {
 	dirty   *conference  // it needs a new checkpoint
 	warned  *publication // its stream has a problem
 	problem string
+	unrated *publication // it has packets without an audio level
 	levels  []level
 	now     int64
 }
@@ -48,6 +49,7 @@ type ear struct {
 	shard  *shard
 	conf   *conference
 	active int64 // the last active packet
+	missed bool  // a packet had no level
 }
 
 // What control is told of a microphone that has fallen silent, and when activity is a beginning again.
@@ -72,6 +74,14 @@ func (e *ear) Level(id uint64, loud uint8, voice bool, now int64) {
 	e.active = now
 	if silent > earRest {
 		e.shard.tellAt = now
+	}
+}
+
+// MissLevel is called by package forward for a packet without a level.
+func (e *ear) MissLevel(t *forward.Track) {
+	if !e.missed {
+		e.missed = true
+		e.shard.node.notices.put(notice{unrated: t.User.(*publication)})
 	}
 }
 
@@ -160,6 +170,8 @@ func (n *Node) handle(x *notice, talking map[*conference]struct{}) {
 	case x.warned != nil:
 		n.log.Warn("sfu: "+x.problem, slog.String("conference", x.warned.owner.conf.id), slog.String("participant", string(x.warned.owner.id)),
 			slog.String("track", string(x.warned.id)))
+	case x.unrated != nil:
+		x.unrated.owner.listWithoutLevels(x.unrated)
 	case x.dirty != nil:
 		emitChanged(x.dirty)
 	case x.moved != nil:

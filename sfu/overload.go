@@ -61,7 +61,7 @@ type loadSample struct {
 	utilization float64
 	packetRate  float64 // media packets received and sent, per second
 	backlog     float64 // share of the time for which the shard was behind its input
-	overflowed  bool    // the socket's receive buffer
+	overflowed  bool    // the socket's receive buffer, or another queue of the shard's input
 }
 
 // needsShedding reports whether the shard delays or loses packets for lack of CPU time.

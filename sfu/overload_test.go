@@ -9,7 +9,7 @@ import (
 
 // MoveShare moves a share of one shard's load to another, and returns the number of moved sessions.
 func MoveShare(n *Node, from, to int, share float64) int {
-	return migration{n.shards[from], n.shards[to]}.moveShare(share)
+	return migration{n.shards[from], n.shards[to]}.moveShare(share, true)
 }
 
 // feed adds a sample repeatedly and returns the stages that the governor passes. A shard

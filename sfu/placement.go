@@ -11,7 +11,7 @@ import (
 type Placement struct {
 	First    uint64 `metric:"first_total" help:"Endpoints that were the first of their conference and went to the shard with the fewest sessions."`
 	Together uint64 `metric:"together_total" help:"Endpoints placed on the shard that holds most of their conference."`
-	Spread   uint64 `metric:"spread_total" help:"Endpoints placed on the shard with the fewest sessions because their conference is large or its shard is fuller than others."`
+	Spread   uint64 `metric:"spread_total" help:"Endpoints placed on a further shard because their conference is large or its shard is fuller than others."`
 	Packed   uint64 `metric:"packed_total" help:"Endpoints that were the first of their conference and went to a lightly loaded shard that was in use."`
 	Cooler   uint64 `metric:"cooler_total" help:"Endpoints placed on another shard because the preferred one was busy."`
 	Moved    uint64 `metric:"moved_total" help:"Endpoints moved from an overloaded shard to another one."`
@@ -21,6 +21,7 @@ type Placement struct {
 type load struct {
 	sessions int
 	busy     float64 // of its time, lately
+	starting int     // conferences whose only endpoint so far is here
 
 	overload       Overload
 	videoReduction int
@@ -42,7 +43,7 @@ const (
 )
 
 // choose picks the shard for one more endpoint of a conference that has on of them on each. Packets of a conference on one shard do
-// not cross, so a small one stays on one; a large one is shared out, since a session's own cost is then the larger part.
+// not cross, so it fills one shard before it takes the next.
 func choose(loads []load, on []int, together int, count *Placement) int {
 	spare, least := false, findLeastOverload(loads)
 	for _, l := range loads {
@@ -70,7 +71,10 @@ func choose(loads []load, on []int, together int, count *Placement) int {
 			return i
 		}
 	}
-	near := home >= 0 && on[home] < together && loads[home].sessions-loads[any].sessions < 2*together
+	hasRoom := func(i int) bool {
+		return on[i] > 0 && on[i] < together && loads[i].sessions-loads[any].sessions < 2*together
+	}
+	near := home >= 0 && hasRoom(home)
 	switch {
 	case near && !avoids(loads[home]):
 		count.Together++
@@ -80,8 +84,13 @@ func choose(loads []load, on []int, together int, count *Placement) int {
 	}
 	if home < 0 {
 		count.First++
-	} else {
-		count.Spread++
+		return best
+	}
+	count.Spread++
+	for i, l := range loads {
+		if hasRoom(i) && !avoids(l) && (!hasRoom(best) || on[i] > on[best]) {
+			best = i
+		}
 	}
 	return best
 }
@@ -89,13 +98,19 @@ func choose(loads []load, on []int, together int, count *Placement) int {
 // light is the utilization up to which a shard takes further conferences although others are idle.
 const light = 0.25
 
+// expectedSize is what a conference counts as until its second endpoint joins. Meetings start together, on the hour.
+const expectedSize = 8
+
+// countExpected returns the sessions that a shard has or will soon have.
+func (l load) countExpected() int { return l.sessions + (expectedSize-1)*l.starting }
+
 // findLightShard returns the fullest shard that is in use and has room for another small conference,
 // or -1. Most of a light shard's cost is waking up, which conferences on one shard share. The limit
 // on sessions bounds the load of conferences that grow or start their media later.
 func findLightShard(loads []load, sessions int) int {
 	found := -1
 	for i, l := range loads {
-		if l.sessions > 0 && l.sessions < sessions && l.busy < light && l.overload == OverloadNone && (found < 0 || l.sessions > loads[found].sessions) {
+		if l.sessions > 0 && l.countExpected() < sessions && l.busy < light && l.overload == OverloadNone && (found < 0 || l.sessions > loads[found].sessions) {
 			found = i
 		}
 	}
@@ -230,7 +245,19 @@ func (n *Node) place(e *endpoint) error {
 	n.sessions++
 	n.loads[i].sessions++
 	e.shard = n.shards[i]
+	if n.endStart(e.conf); len(e.conf.endpoints) == 0 {
+		e.conf.startingOn = e.shard
+		n.loads[i].starting++
+	}
 	return nil
+}
+
+// endStart stops counting a conference as starting. The caller holds Node.mu.
+func (n *Node) endStart(c *conference) {
+	if c.startingOn != nil {
+		n.loads[c.startingOn.index].starting--
+		c.startingOn = nil
+	}
 }
 
 // displace takes an endpoint that was placed, and is there no more, off its shard's account.
@@ -240,4 +267,5 @@ func (n *Node) displace(e *endpoint) {
 	defer n.mu.Unlock()
 	n.sessions--
 	n.loads[e.shard.index].sessions--
+	n.endStart(e.conf)
 }

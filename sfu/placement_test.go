@@ -1,8 +1,11 @@
 package sfu
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
-// A conference stays together while it is small and its shard has room, and spreads evenly beyond.
+// A conference stays together while it is small and its shard has room, and takes a further one beyond.
 func TestChoose(t *testing.T) {
 	const together = 4
 	for _, c := range []struct {
@@ -31,15 +34,39 @@ func TestChoose(t *testing.T) {
 			t.Errorf("%s: shard %d, %+v", c.name, got, count)
 		}
 	}
-	// Forty-one, one after the other: even within a fifth.
-	loads, on := make([]load, 2), make([]int, 2)
-	var count Placement
-	for range 41 {
-		i := choose(loads, on, 16, &count)
+}
+
+func TestConferenceFillsOneShardBeforeTheNext(t *testing.T) {
+	loads, on := make([]load, 64), make([]int, 64)
+	for range 150 {
+		i := choose(loads, on, 64, new(Placement))
 		loads[i].sessions++
 		on[i]++
 	}
-	if d := on[0] - on[1]; d < -4 || d > 4 {
-		t.Errorf("%v", on)
+	if want := append([]int{64, 64, 22}, make([]int, 61)...); !slices.Equal(on, want) {
+		t.Errorf("sessions by shard: %v", on)
+	}
+}
+
+// Twenty hosts arrive before their guests. Their meetings must not all land on one shard because it is still idle.
+func TestMeetingsThatStartTogetherAreSpread(t *testing.T) {
+	loads := make([]load, 4)
+	for range 20 {
+		i := choose(loads, make([]int, len(loads)), 64, new(Placement))
+		loads[i].sessions++
+		loads[i].starting++
+	}
+	for i, l := range loads {
+		if l.sessions > 8 {
+			t.Errorf("shard %d got %d of 20 meetings", i, l.sessions)
+		}
+	}
+}
+
+func TestBusyShardIsRelievedBeforeItIsOverloaded(t *testing.T) {
+	for utilization, moves := range map[float64]bool{0.5: false, 0.65: true} {
+		if _, _, share := planBalance([]governor{{utilization: utilization, packetRate: 80_000}, {}}); (share > 0) != moves {
+			t.Errorf("at a utilization of %v, a share of %v moves", utilization, share)
+		}
 	}
 }

@@ -70,7 +70,9 @@ func (s *shard) choosePollInterval(now int64) int64 {
 		for _, other := range s.node.shards {
 			busy += other.busy(now)
 		}
-		s.coalescer.Interval = s.tuner.tuneInterval(now, busy, float64(s.node.quotaPercent.Load())/100, s.sock.Stats())
+		stats := s.sock.Stats()
+		stats.ReceivedDatagrams, stats.SentDatagrams = stats.ReceivedDatagrams+s.delivered, stats.SentDatagrams+s.output.packets
+		s.coalescer.Interval = s.tuner.tuneInterval(now, busy, float64(s.node.quotaPercent.Load())/100, stats)
 	}
 	if fixed := s.node.cfg.Internal.PollInterval; fixed > 0 {
 		return int64(fixed)

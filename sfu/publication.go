@@ -29,7 +29,8 @@ type publication struct {
 	encrypted bool // end to end
 	muted     bool
 	live      bool
-	levels    bool           // its packets have audio levels (RFC 6464)
+	levels    bool           // audio levels are negotiated (RFC 6464)
+	unrated   bool           // a packet had none all the same
 	section   *section       // nil if the owner is on another node
 	media     *forward.Track // nil unless it is available; it belongs to the owner's shard
 	mirrors   map[*shard]*mirrored
@@ -98,14 +99,35 @@ func (o *publisher) endPublications() {
 	}
 }
 
-// mutePublication stops or resumes forwarding. A muted camera yields its slots to other videos.
+// mutePublication stops or resumes forwarding. A muted camera yields its slots to other videos, and so does a
+// microphone that speaker detection cannot rank.
 func (o *publisher) mutePublication(p *publication, muted bool) error {
-	if err := p.mute(muted); err != nil || p.source != Camera {
-		return err
+	err := p.mute(muted)
+	if err == nil && (p.source == Camera || p.source == Microphone && !p.isRanked()) {
+		o.reselectSubscribers(p)
 	}
-	affected := p.filterSubscribers(func(e *endpoint) bool { return o.group.limited[Video][e] })
-	o.conf.reselectTracks(slices.Values(affected), Video, 0)
-	return nil
+	return err
+}
+
+func (o *publisher) reselectSubscribers(p *publication) {
+	k := p.source.Kind()
+	affected := p.filterSubscribers(func(e *endpoint) bool { return o.group.limited[k][e] })
+	o.conf.reselectTracks(slices.Values(affected), k, o.conf.node.now())
+}
+
+// isRanked reports whether speaker detection decides who receives the track.
+func (p *publication) isRanked() bool { return p.source == Microphone && p.levels && !p.unrated }
+
+// listWithoutLevels lets a microphone that sends no audio levels have spare slots. It takes the conference's lock.
+func (o *publisher) listWithoutLevels(p *publication) {
+	c := o.conf
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.publications[p.id] == p && p.media != nil && p.isRanked() {
+		p.unrated = true
+		c.catalog.add(p)
+		o.reselectSubscribers(p)
+	}
 }
 
 // leaveConference ends the publications, and removes the participant from speaker detection.
@@ -120,7 +142,7 @@ func (o *publisher) leaveConference() {
 type catalog map[Source][]*publication
 
 func (c catalog) add(p *publication) {
-	if p.source != Microphone || !p.levels {
+	if !p.isRanked() {
 		i, _ := slices.BinarySearchFunc(c[p.source], p, compareJoinOrder)
 		c[p.source] = slices.Insert(c[p.source], i, p)
 	}

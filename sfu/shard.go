@@ -24,19 +24,25 @@ type shard struct {
 	index int
 	sock  *udp.Socket
 	dtls  *handshake.Pool
-	// Links to and from the other shards, by their index; nil at its own.
-	out, in []*forward.Link
-	inlet   *inlet // of what comes by other ways than the socket; nil: nothing does
+	inbox datagramQueue // from tunnels, and from the sockets of other shards
 
-	asleep atomic.Int64 // since when it waits, 0: it does not
-	waited atomic.Int64 // how long it has waited, all in all
-	born   int64
+	polling, heeding atomic.Bool  // while it waits: datagrams do not wake it; those that can wait do
+	asleep           atomic.Int64 // since when it waits, 0: it does not
+	waited           atomic.Int64 // how long it has waited, all in all
+	born             int64
 
-	carriedBytes atomic.Uint64 // sent through TURN and ICE-TCP, with headers
+	tunneledBytes    atomic.Uint64 // sent over TCP and TLS, with headers
+	inboundLinkDrops atomic.Uint64
 
 	mu      sync.Mutex
 	queue   []func(now int64)
 	stopped bool
+
+	output *shardOutput
+	linked []shardLink
+	out    []*forward.Link // the same by the other shard's index; nil where there is none
+
+	delivered, relayDrops uint64 // datagrams
 
 	pool   *pktbuf.Pool
 	trimAt int64 // when the pool may give memory back
@@ -88,11 +94,11 @@ func (s *shard) open(cands []transport.Candidate, cert tls.Certificate) error {
 		Relays:      &s.node.lookup.relays,
 	}
 	var out transport.Output = s.sock
-	if s.node.carried != nil {
-		out = &gate{Socket: s.sock, shard: s, beside: s.node.carried.from[s.index]}
+	if s.output, s.out = newShardOutput(s), make([]*forward.Link, len(s.node.shards)); cfg.Beside {
+		out = s.output
 	}
-	if s.node.relayed != nil {
-		tc.Relay = s.node.relayed.from[s.index]
+	if cfg.Relay {
+		tc.Relay = shardRelay{s}
 	}
 	s.mux, err = transport.NewMux(tc, out, s.router, s.dtls)
 	return err
@@ -153,7 +159,7 @@ func (s *shard) run() {
 		s.timers(now)
 		s.seek()
 		s.publish()
-		s.sock.Flush()
+		s.output.flushRound()
 		if stop {
 			break
 		}
@@ -165,8 +171,9 @@ func (s *shard) run() {
 }
 
 // readQueues empties the socket and the rings, so that each subscriber is visited once for all their
-// packets. It returns the number from the socket, the total, and whether it left some for the next round.
+// packets. It returns the number of datagrams, the total, and whether it left some for the next round.
 func (s *shard) readQueues(batch []udp.Datagram, readable bool) (datagrams, total int, more bool) {
+	due := readable || s.pollInterval == 0
 	for more = true; more && total < max(minRoundSize, s.tuner.roundSize); {
 		n := 0
 		if readable {
@@ -176,24 +183,14 @@ func (s *shard) readQueues(batch []udp.Datagram, readable bool) (datagrams, tota
 		if readable = n > 0 && batch[n-1].More; n > 0 {
 			s.mux.Receive(batch[:n], now)
 		}
-		others := s.inlet.receive(s.mux, batchSize, now) + s.links(now)
+		delivered, mirrored := 0, s.links(now)
+		if due {
+			delivered = s.readInbox(batch, now)
+		}
 		s.publish() // before this shard's own sending, so that the others work concurrently
-		datagrams, total, more = datagrams+n, total+n+others, readable || others >= batchSize
+		datagrams, total, more = datagrams+n+delivered, total+n+delivered+mirrored, readable || max(delivered, mirrored) >= batchSize
 	}
 	return datagrams, total, more
-}
-
-// links takes in a batch from each of the other shards, and returns how much it was.
-func (s *shard) links(now int64) (n int) {
-	for _, l := range s.in {
-		if l != nil {
-			n += l.Receive(s.router, s.mux, batchSize, now)
-		}
-	}
-	if n > 0 {
-		s.mediaAt = now
-	}
-	return n
 }
 
 // aside takes in what could wait, if it is time, and returns how much.
@@ -231,34 +228,23 @@ func (s *shard) seek() {
 		return
 	}
 	for _, o := range s.node.shards {
-		if o != s && o.asleep.Load() != 0 {
+		if o != s && o.asleep.Load() != 0 && !o.heeding.Load() {
 			o.sock.Wake()
 		}
 	}
-}
-
-// publish hands over what there is for others, and wakes those that sleep.
-func (s *shard) publish() {
-	for i, l := range s.out {
-		if l == nil || !l.Publish() {
-			continue
-		}
-		if to := s.node.shards[i]; to.asleep.Load() != 0 {
-			to.sock.Wake()
-		}
-	}
-	s.node.carried.publish(s.index)
-	s.node.relayed.publish(s.index)
 }
 
 // wait sleeps until there is something to do, and returns since when and whether the socket may have datagrams. Who publishes looks at asleep afterwards, and here the links
 // are looked at after asleep is set: one of the two sees the other.
 func (s *shard) wait() (since int64, readable bool) {
 	now := s.node.now()
+	s.pollInterval = s.choosePollInterval(now)
+	s.polling.Store(s.pollInterval > 0)
+	s.heeding.Store(false)
 	s.asleep.Store(now)
-	idle := s.inlet.empty()
-	for _, l := range s.in {
-		idle = idle && (l == nil || l.Empty())
+	idle := s.pollInterval > 0 || s.inbox.peek() == nil
+	for i := range s.linked {
+		idle = idle && s.linked[i].in.Empty()
 	}
 	return now, !idle || s.rest(now)
 }
@@ -266,7 +252,6 @@ func (s *shard) wait() (since int64, readable bool) {
 // rest sleeps until something is due or comes.
 func (s *shard) rest(now int64) (readable bool) {
 	wait := s.sleep(now)
-	s.pollInterval = s.choosePollInterval(now)
 	if udp.Mute(s.sock, s.pollInterval > 0); s.pollInterval > 0 {
 		wait = max(0, time.Duration(s.polledAt+s.pollInterval-now)) // timers too are at most an interval late
 	}
@@ -282,6 +267,7 @@ func (s *shard) rest(now int64) (readable bool) {
 		}
 	}
 	s.sock.Heed(s.pressing)
+	s.heeding.Store(s.pressing)
 	return s.sock.Wait(wait)
 }
 

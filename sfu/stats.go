@@ -36,6 +36,7 @@ type Stats struct {
 // BudgetStats holds the used share of each Resource.
 type BudgetStats struct {
 	Threads  float64 `metric:"threads_used_ratio" help:"Mean utilization of the media threads, counting those below 10 000 packets a second as idle."`
+	Process  float64 `metric:"process_used_ratio" help:"Share of its cores that the whole process uses. Without media, it counts for at most half."`
 	CPUQuota float64 `metric:"cpu_quota_used_ratio" help:"Used share of the cgroup's CPU quota; 0 without one."`
 	Uplink   float64 `metric:"uplink_used_ratio" help:"Used share of the uplink; 0 if its rate is unknown."`
 }
@@ -49,7 +50,8 @@ type ShardStats struct {
 	PacketsOut          uint64 `metric:"packets_out_total" help:"Media packets sent by the shard."`
 	PacketsMirrored     uint64 `metric:"packets_mirrored_total" help:"Packets received from publishers on other shards."`
 	LinkDrops           uint64 `metric:"link_drops_total" help:"Packets and messages for other shards dropped because a ring was full."`
-	BesideDrops         uint64 `metric:"beside_drops_total" help:"Datagrams of external transports (ICE-TCP, in-process TURN) dropped because a queue was full."`
+	BesideDrops         uint64 `metric:"beside_drops_total" help:"Datagrams from ICE-TCP, TURN or another shard's socket dropped because a queue was full."`
+	DeferredWrites      uint64 `metric:"deferred_writes_total" help:"Rounds in which a TCP or TLS connection did not take its data at once."`
 	BusyNanoseconds     uint64 `metric:"busy_nanoseconds_total" help:"Time that the shard's thread spent working, in nanoseconds."`
 	LifetimeNanoseconds uint64 `metric:"lifetime_nanoseconds_total" help:"Time that the shard's thread has run, in nanoseconds. Busy time divided by this is its utilization."`
 
@@ -61,7 +63,7 @@ func (n *Node) Stats(ctx context.Context) (Stats, error) {
 	st := Stats{Data: n.data.Stats()}
 	for _, s := range n.shards {
 		sock := s.sock.Stats()
-		x := ShardStats{DatagramsIn: sock.ReceivedDatagrams, DatagramsOut: sock.SentDatagrams, BesideDrops: s.besideDrops()}
+		x := ShardStats{DatagramsIn: sock.ReceivedDatagrams, DatagramsOut: sock.SentDatagrams}
 		err := s.do(ctx, func(now int64) error {
 			add(&st.Forward, s.router.Counters)
 			add(&st.Transport, s.mux.Counters())
@@ -69,10 +71,9 @@ func (n *Node) Stats(ctx context.Context) (Stats, error) {
 			st.BuffersInUse += s.pool.InUse()
 			x.PacketsOut, x.PacketsMirrored = s.router.Counters.PacketsOut, s.router.Counters.Mirrored
 			x.DatagramsForOthers = s.mux.Counters().Passed
-			for _, l := range s.out {
-				if l != nil {
-					x.LinkDrops += l.Counters.Dropped
-				}
+			x.BesideDrops, x.DeferredWrites = s.inbox.dropped.Load()+s.relayDrops, s.output.deferredWrites
+			for _, l := range s.linked {
+				x.LinkDrops += l.out.Counters.Dropped
 			}
 			x.BusyNanoseconds, x.LifetimeNanoseconds = uint64(s.busy(now)), uint64(now-s.born)
 			return nil

@@ -3,6 +3,7 @@ package sfu
 import (
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/udp"
 )
 
@@ -26,29 +27,40 @@ func socketSteering(group []*udp.Socket) Steering { return group[0] }
 // steerInterval is how long addresses are gathered before the kernel is told: clients come in crowds.
 const steerInterval = 50 * time.Millisecond
 
+// maxSteerRetry is the longest wait after a failure.
+const maxSteerRetry = 30 * time.Second
+
 // steer keeps the kernel informed until the Node closes.
 func (n *Node) steer(by Steering) {
 	defer n.steerers.Done()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	<-timer.C
-	for {
-		select {
-		case <-n.closing:
-			return
-		case <-n.places.changed:
+	retries := run.Backoff{Shortest: steerInterval, Longest: maxSteerRetry}
+	for failed := false; ; {
+		wait := steerInterval
+		if failed {
+			wait = retries.Next(0)
+		} else {
+			retries.Reset()
+			select {
+			case <-n.closing:
+				return
+			case <-n.places.changed:
+			}
 		}
-		timer.Reset(steerInterval)
+		timer.Reset(wait)
 		select {
 		case <-n.closing:
 			return
 		case <-timer.C:
 		}
 		taken, err := by.Steer(n.places.steered())
-		if err != nil {
-			n.log.Warn("steering media to its shard failed", "error", err)
-			return // whatever it is, it will not be otherwise the next time
+		if err == nil {
+			n.steered.Store(int64(taken))
+		} else if !failed {
+			n.log.Warn("steering media to its shard failed; retrying", "error", err)
 		}
-		n.steered.Store(int64(taken))
+		failed = err != nil
 	}
 }

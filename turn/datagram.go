@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 )
@@ -28,7 +29,11 @@ type datagrams struct {
 
 func newDatagrams(s *Server, socket Socket) *datagrams {
 	at := socket.LocalAddr()
-	return &datagrams{server: s, socket: socket, local: net.UDPAddrFromAddrPort(at), at: at, buf: make([]byte, 65536)}
+	d := &datagrams{server: s, socket: socket, local: net.UDPAddrFromAddrPort(at), at: at, buf: make([]byte, 65536)}
+	if port, ok := socket.(tunnel.Port); ok && s.cfg.Media != nil {
+		port.SetChannelHandler(d.relayToMedia)
+	}
+	return d
 }
 
 // ReadFrom implements net.PacketConn: what the library is to have.

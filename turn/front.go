@@ -335,7 +335,7 @@ func (s *Server) check(m *stun.Message, raw []byte, r *request, held *allocation
 			return codeBadRequest, nil // RFC 8656 §12.2
 		}
 		r.channel = binary.BigEndian.Uint16(number)
-		s.keeper.awaitAdmissions()
+		s.flows.awaitAdmissions()
 	}
 	r.peers = addresses
 	return s.checkPeers(r, held), nil
@@ -396,9 +396,9 @@ func (s *Server) endFlows(m *stun.Message, held *allocation) {
 	if v, ok := m.Attr(attrLifetime); !ok || len(v) != 4 || binary.BigEndian.Uint32(v) != 0 {
 		return
 	}
-	s.keeper.withdraw(held)
+	s.flows.withdraw(held)
 	if other := held.other.Load(); other != nil {
-		s.keeper.withdraw(other)
+		s.flows.withdraw(other)
 	}
 }
 
@@ -507,6 +507,7 @@ func (s *Server) answer(b []byte, k key) (out []byte, r *request) {
 	if v, ok := m.Attr(attrLifetime); ok && success && len(v) == 4 {
 		if a := s.table.inner(k); a != nil {
 			a.expires.Store(time.Now().Unix() + int64(binary.BigEndian.Uint32(v)))
+			a.noteChange()
 		}
 	}
 	if a := s.table.inner(k); a != nil && success && len(r.peers) > 0 {

@@ -37,11 +37,25 @@ func (n *Node) relays(a netip.AddrPort) bool {
 	return a.Port() >= n.FirstPort && a.Port() <= n.LastPort && slices.Contains(n.Addresses, a.Addr())
 }
 
+func haveSameRoutes(n, other Node) bool {
+	return slices.Equal(n.Addresses, other.Addresses) && slices.Equal(n.Media, other.Media) &&
+		n.FirstPort == other.FirstPort && n.LastPort == other.LastPort && n.SharesNAT == other.SharesNAT
+}
+
 // SetAddresses applies to new allocations; existing ones keep their relayed addresses.
-func (s *Server) SetAddresses(a Addresses) { s.network.update(func(t *topology) { t.Addresses = a }) }
+func (s *Server) SetAddresses(a Addresses) {
+	s.network.update(func(t *topology) { t.Addresses = a })
+	s.flows.reviewAll()
+}
 
 // SetNodes replaces the list of the other servers of a cluster.
-func (s *Server) SetNodes(nodes []Node) { s.network.update(func(t *topology) { t.nodes = nodes }) }
+func (s *Server) SetNodes(nodes []Node) {
+	var old []Node
+	s.network.update(func(t *topology) { old, t.nodes = t.nodes, nodes })
+	if !slices.EqualFunc(old, nodes, haveSameRoutes) {
+		s.flows.reviewAll()
+	}
+}
 
 // topology is an immutable snapshot of the server's addresses, sockets and cluster.
 type topology struct {
@@ -160,7 +174,7 @@ func (n *network) permitsPeer(r *realm, peer told) bool {
 }
 
 // canOffload reports whether datagrams to a peer leave through the relayed socket. It is asked
-// repeatedly, so a channel never outlasts the allocation or the cluster node that permitted its peer.
+// again after each change, so a channel never outlasts the allocation or the cluster node that permitted its peer.
 func (n *network) canOffload(from *relayed, peer netip.AddrPort) bool {
 	t, peers := n.topology.Load(), from.user.realm.Peers
 	return n.relays.find(told{addr: peer}) == nil && t.routeOutside(peers, peer) == routeSocket

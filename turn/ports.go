@@ -29,8 +29,7 @@ func (p portSearch) open(wanted uint16, even bool) error {
 	}
 	err := p.search(even)
 	if errors.Is(err, errNoPort) { // the sockets of ended allocations are closed in the background
-		p.keeper.begin()
-		p.keeper.work.Unlock()
+		p.flows.finishTasks()
 		err = p.search(even)
 	}
 	return err

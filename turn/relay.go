@@ -175,6 +175,7 @@ type relayed struct {
 	whole        atomic.Bool // the next packet does not
 	readerless   bool        // see replaceReader
 	once         sync.Once
+	ended        atomic.Bool
 	released     atomic.Bool   // by the library
 	free         chan struct{} // closed when the library has forgotten it
 }
@@ -184,6 +185,7 @@ type relayed struct {
 func (r *relayed) close(disposeSocket func()) {
 	r.once.Do(func() {
 		s := r.server
+		r.ended.Store(true)
 		if a := r.alloc.Load(); a != nil {
 			a.end()
 			s.counters.deleted.Add(1)
@@ -198,7 +200,7 @@ func (r *relayed) close(disposeSocket func()) {
 // shut closes the socket, too, which the library may hold no more. The caller holds no lock of the library's.
 func (r *relayed) shut() {
 	if a := r.alloc.Load(); a != nil {
-		r.server.keeper.withdraw(a)
+		r.server.flows.withdraw(a)
 	}
 	r.close(func() {})
 	_ = r.under.Close()
@@ -213,7 +215,7 @@ func (r *relayed) release() {
 		if r.tcp || r.alloc.Load() == nil {
 			_ = r.under.Close()
 		} else {
-			r.server.keeper.tell(wish{socket: r.under}) // behind its flows
+			r.server.flows.enqueue(flowTask{socket: r.under}) // behind its flows
 		}
 	})
 	if a := r.alloc.Load(); a != nil {

@@ -27,7 +27,7 @@ type Server struct {
 	annex   *annex
 	limiter *requestLimiter
 	network *network
-	keeper  *keeper
+	flows   *flowManager
 
 	refusals  refusalLog
 	counters  counters
@@ -69,7 +69,7 @@ func New(cfg Config) (*Server, error) {
 		refusals: refusalLog{log: cfg.Log, limits: make(map[string]*refusalLimit)},
 		closing:  make(chan struct{}),
 	}
-	s.annex, s.keeper, s.limiter = newAnnex(s), newKeeper(s), newRequestLimiter(&cfg, s.closing)
+	s.annex, s.flows, s.limiter = newAnnex(s), newFlowManager(s), newRequestLimiter(&cfg, s.closing)
 	for i, r := range append([]Realm{{Auth: cfg.Auth, Peers: cfg.Peers, Limits: cfg.Limits}}, cfg.Realms...) {
 		s.realms = append(s.realms, newRealm(r, i))
 	}
@@ -77,7 +77,7 @@ func New(cfg Config) (*Server, error) {
 		closeAll(cfg.Sockets, cfg.Listeners)
 		return nil, err
 	}
-	go s.keeper.run()
+	go s.flows.run()
 	return s, nil
 }
 
@@ -148,7 +148,7 @@ func (s *Server) created(src, dst, at net.Addr) {
 	}
 	rel.alloc.Store(a)
 	s.table.put(a)
-	s.keeper.wake()
+	s.flows.enqueue(flowTask{opened: rel.told})
 	s.counters.created.Add(1)
 	s.cfg.Allocated()
 	if st, ok := r.port.(*stream); ok && k != r.key && !a.mobile && st.gone.Load() {
@@ -192,6 +192,7 @@ func (s *Server) Engine() string { return s.cfg.Offloader.Engine() }
 
 // Allocations returns the allocations of now, the oldest first.
 func (s *Server) Allocations() []Allocation {
+	s.flows.readAllCounters()
 	all := s.table.all()
 	out := make([]Allocation, len(all))
 	for i, a := range all {
@@ -200,6 +201,9 @@ func (s *Server) Allocations() []Allocation {
 	slices.SortFunc(out, func(a, b Allocation) int { return a.Created.Compare(b.Created) })
 	return out
 }
+
+// HasAllocations reports whether any client has an allocation. Unlike Stats, it takes constant time.
+func (s *Server) HasAllocations() bool { return s.counters.created.Load() != s.counters.deleted.Load() }
 
 // End ends an allocation, and says whether there was one of that id.
 func (s *Server) End(id string) bool {
@@ -250,7 +254,7 @@ func (s *Server) Close() error {
 		for _, r := range s.network.relays.list() {
 			r.shut()
 		}
-		s.keeper.close()
+		s.flows.close()
 		s.running.Wait()
 	})
 	return s.err

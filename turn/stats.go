@@ -103,6 +103,7 @@ type FallbackStats struct {
 
 // Stats returns the figures of now.
 func (s *Server) Stats() Stats {
+	s.flows.readAllCounters()
 	c := &s.counters
 	traffic := func(t *traffic) Traffic { return Traffic(t.read()) }
 	out := Stats{

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -98,6 +99,7 @@ func (l *streams) greet(st *stream) {
 	if c, ok := st.Conn.(interface{ ConnectionState() tls.ConnectionState }); ok {
 		st.source.name = c.ConnectionState().ServerName
 	}
+	st.startQueue()
 	select {
 	case l.ready <- st:
 	case <-l.instance.closing:
@@ -123,17 +125,16 @@ type stream struct {
 	source source
 	packet bool // over DTLS each Read is a frame
 
+	queue *sendqueue.Queue // writes to the client, until the connection carries bytes
+
 	// The reader's.
-	buf  []byte // what came and has not been read
-	idle time.Time
+	chunk []byte
+	buf   []byte // what came and has not been read
+	idle  time.Time
 
 	raw    atomic.Bool
 	gone   atomic.Bool
 	closed sync.Once
-
-	mu    sync.Mutex
-	later *sendqueue.Queue // what is not to wait for the client
-	over  bool
 }
 
 func newStream(l *streams, c net.Conn) *stream {
@@ -141,6 +142,17 @@ func newStream(l *streams, c net.Conn) *stream {
 	st := &stream{Conn: c, server: l.server, packet: l.Transport == DTLS, idle: time.Now()}
 	st.source = source{key: k, transport: l.Transport, path: udp.Path{Remote: k.client}, port: st, signer: l.instance.signer}
 	return st
+}
+
+// startQueue follows the handshake.
+func (st *stream) startQueue() {
+	conn := st.Conn
+	if st.source.transport != TCP && !sendqueue.EncryptsFrames(conn) {
+		conn = recordPerFrame{conn}
+	}
+	st.server.mu.Lock() // Server.Close may be closing the stream
+	defer st.server.mu.Unlock()
+	st.queue = sendqueue.New(conn, sendqueue.Config{Patience: writeLimit})
 }
 
 // Read implements net.Conn for the library.
@@ -162,9 +174,7 @@ func (st *stream) Read(b []byte) (int, error) {
 		forward, answer := st.server.receive(f, st.source)
 		st.buf = st.buf[len(f):]
 		if answer != nil {
-			if _, err := st.send(answer); err != nil {
-				return 0, err
-			}
+			st.deliver(answer, st.source.path)
 		}
 		if forward == nil || len(forward) >= mtu-4 {
 			continue
@@ -206,12 +216,19 @@ func (st *stream) more() error {
 	if st.packet {
 		size = maxDTLSDatagram
 	}
-	chunk := make([]byte, size)
-	for {
+	if st.chunk == nil {
+		st.chunk = make([]byte, size)
 		_ = st.Conn.SetReadDeadline(st.idle.Add(idleLimit)) // fails on what is closed, as Read will
-		n, err := st.Conn.Read(chunk)
+	}
+	if len(st.buf) > len(st.chunk)/2 { // part of a long frame
+		st.buf = slices.Grow(st.buf, len(st.chunk))
+	} else {
+		st.buf = st.chunk[:copy(st.chunk, st.buf)]
+	}
+	for {
+		n, err := st.Conn.Read(st.buf[len(st.buf):cap(st.buf)])
 		if n > 0 {
-			st.buf = append(st.buf, chunk[:n]...)
+			st.buf = st.buf[:len(st.buf)+n]
 			return nil
 		}
 		if !errors.Is(err, os.ErrDeadlineExceeded) {
@@ -225,6 +242,7 @@ func (st *stream) more() error {
 			return err
 		}
 		st.idle = time.Now()
+		_ = st.Conn.SetReadDeadline(st.idle.Add(idleLimit))
 	}
 }
 
@@ -238,62 +256,29 @@ func (st *stream) Write(b []byte) (int, error) {
 		return len(b), nil
 	}
 	bound := r != nil && binary.BigEndian.Uint16(out) == uint16(stun.NewType(methodConnectionBind, stun.ClassSuccess))
-	if bound {
+	if st.deliver(out, st.source.path); bound {
 		_ = st.Conn.SetReadDeadline(time.Time{})
 		st.server.counters.bound.Add(1)
+		st.queue.Release()
 		st.raw.Store(true)
-	}
-	if _, err := st.send(out); err != nil {
-		return 0, err
-	}
-	if bound {
-		_ = st.Conn.SetWriteDeadline(time.Time{})
 	}
 	return len(b), nil
 }
 
-// send writes one frame. One that was cut short makes the rest of the stream worthless.
-func (st *stream) send(b []byte) (int, error) {
-	_ = st.Conn.SetWriteDeadline(time.Now().Add(writeLimit))
-	n, err := st.Conn.Write(b)
-	if err != nil {
-		st.server.counters.sendErrors.Add(1)
-		_ = st.Conn.Close()
-	}
-	return n, err
-}
-
-// deliver implements port: what comes from the annex and from the media port, which others wait for, too. A client that is too slow
-// loses frames.
+// deliver implements port. A client that is too slow loses its peers' data before any response.
 func (st *stream) deliver(b []byte, _ udp.Path) {
-	switch {
-	case st.raw.Load():
-	case st.packet: // over DTLS frames are datagrams, which nothing holds up
-		_, _ = st.send(b) // counted
-	case !st.spool().Put(b):
-		st.server.counters.sendErrors.Add(1)
-	}
+	st.addFrame(isChannelData(b) || binary.BigEndian.Uint16(b) == uint16(stun.NewType(methodData, stun.ClassIndication)), b)
+	st.queue.Flush()
 }
 
-// spool returns what writes to the client beside the library. After the end it takes nothing.
-func (st *stream) spool() *sendqueue.Queue {
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	if st.later == nil {
-		conn := st.Conn
-		if st.source.transport == TLS {
-			conn = recordPerFrame{conn}
-		}
-		st.later = sendqueue.New(conn, sendqueue.Config{Patience: writeLimit})
-		if st.over {
-			_ = st.later.Close()
-		}
+func (st *stream) addFrame(bulk bool, parts ...[]byte) {
+	if !st.queue.Add(bulk, parts...) {
+		st.server.counters.sendErrors.Add(1)
 	}
-	return st.later
 }
 
 // recordPerFrame writes each frame in a TLS record of its own, because coturn's client library reads
-// only the first frame of a record.
+// only the first frame of a record, or in a DTLS record.
 type recordPerFrame struct{ net.Conn }
 
 // Write writes a sequence of whole frames.
@@ -312,15 +297,13 @@ func (c recordPerFrame) Write(b []byte) (written int, err error) {
 
 // hangUp closes the connection and ends what writes to it.
 func (st *stream) hangUp() error {
-	st.mu.Lock()
-	st.over = true
-	later := st.later
-	st.mu.Unlock()
-	err := st.Conn.Close()
-	if later != nil {
-		_ = later.Close() // once more
+	st.server.mu.Lock()
+	queue := st.queue
+	st.server.mu.Unlock()
+	if queue == nil {
+		return st.Conn.Close()
 	}
-	return err
+	return queue.Close()
 }
 
 // Close implements net.Conn. With the connection ends what the library does not know to be of it, unless it may move.

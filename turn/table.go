@@ -55,6 +55,12 @@ type allocation struct {
 	channels  map[uint16]*channel
 	inside    uint16 // the last channel of which the peer was the media port
 
+	reviewQueued bool        // under mu
+	dormant      atomic.Bool // see dormantAfter
+	activeAt     time.Time   // when the offloader last relayed or took a flow; under flowManager.work, like the next two
+	reviewAt     time.Time   // zero: it has no deadline
+	heapIndex    int
+
 	up, down       traffic
 	dropped        atomic.Uint64
 	refused        atomic.Uint64
@@ -86,18 +92,17 @@ type channel struct {
 
 	expires time.Time     // unless it is refreshed
 	ended   bool          // it is the allocation's no more
-	wanted  bool          // to be relayed by the offloader; the library's events say so
-	until   time.Time     // not before
+	until   time.Time     // it is not offloaded before; zero once that has passed
 	waits   time.Duration // how long after it was not taken the last time
 
-	offloaded bool     // it is; the keeper says so
+	offloaded bool     // it is; the flow manager says so
 	up, down  Counters // as last read from the offloader
 }
 
 // table holds the allocations.
 type table struct {
 	mu      sync.Mutex
-	byKey   map[key]*allocation    // of clients; of two of one client the older one
+	byKey   clientIndex            // of two of one client the older one; changed under mu
 	made    map[key]*allocation    // by their made-up 5-tuples
 	tickets map[string]*allocation // of those that move
 	users   map[string]*user       // by id
@@ -106,15 +111,11 @@ type table struct {
 
 func newTable() table {
 	return table{
-		byKey: make(map[key]*allocation), made: make(map[key]*allocation), tickets: make(map[string]*allocation), users: make(map[string]*user),
+		made: make(map[key]*allocation), tickets: make(map[string]*allocation), users: make(map[string]*user),
 	}
 }
 
-func (t *table) get(k key) *allocation {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.byKey[k]
-}
+func (t *table) get(k key) *allocation { return t.byKey.get(k) }
 
 // inner returns the allocation that the library knows by that 5-tuple.
 func (t *table) inner(k key) *allocation {
@@ -123,7 +124,7 @@ func (t *table) inner(k key) *allocation {
 	if k.server == annexed {
 		return t.made[k]
 	}
-	if a := t.byKey[k]; a != nil && a.inner == k {
+	if a := t.byKey.get(k); a != nil && a.inner == k {
 		return a
 	}
 	return nil
@@ -217,9 +218,9 @@ func (t *table) put(a *allocation) {
 	if a.inner != k {
 		t.made[a.inner] = a
 	}
-	first := t.byKey[k]
+	first := t.byKey.get(k)
 	if first == nil {
-		t.byKey[k] = a
+		t.byKey.set(k, a)
 		return
 	}
 	first.other.Store(a)
@@ -247,12 +248,10 @@ func (t *table) remove(a *allocation) {
 		keys = append(keys, next.key)
 	}
 	for _, k := range keys {
-		if t.byKey[k] != a {
+		if t.byKey.get(k) != a {
 			continue
 		}
-		delete(t.byKey, k)
-		if other != nil {
-			t.byKey[k] = other
+		if t.byKey.set(k, other); other != nil {
 			other.next.Store(a.next.Load())
 		}
 	}
@@ -266,19 +265,19 @@ func (t *table) remove(a *allocation) {
 func (t *table) announce(a *allocation, to source) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	first := t.byKey[a.at().key]
-	if first == nil || t.byKey[to.key] != nil {
+	first := t.byKey.get(a.at().key)
+	if first == nil || t.byKey.get(to.key) != nil {
 		return
 	}
 	t.forgetNext(first)
 	first.next.Store(&to)
-	t.byKey[to.key] = first
+	t.byKey.set(to.key, first)
 	first.tellGuard(true)
 }
 
 func (t *table) forgetNext(first *allocation) {
-	if next := first.next.Swap(nil); next != nil && t.byKey[next.key] == first {
-		delete(t.byKey, next.key)
+	if next := first.next.Swap(nil); next != nil && t.byKey.get(next.key) == first {
+		t.byKey.set(next.key, nil)
 	}
 	first.tellGuard(true)
 }
@@ -288,11 +287,11 @@ func (t *table) arrive(first *allocation, at key) (source, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	next := first.next.Load()
-	if next == nil || next.key != at || t.byKey[at] != first {
+	if next == nil || next.key != at || t.byKey.get(at) != first {
 		return source{}, false
 	}
 	first.next.Store(nil)
-	delete(t.byKey, first.at().key)
+	t.byKey.set(first.at().key, nil)
 	first.from.Store(next) // here, so that what ends now is found
 	if other := first.other.Load(); other != nil {
 		other.from.Store(next)
@@ -306,7 +305,7 @@ func (t *table) arrive(first *allocation, at key) (source, bool) {
 func (t *table) left(k key) (first *allocation, to key, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	first = t.byKey[k]
+	first = t.byKey.get(k)
 	if first == nil {
 		return nil, key{}, false
 	}
@@ -324,8 +323,8 @@ func (t *table) left(k key) (first *allocation, to key, ok bool) {
 func (t *table) all() []*allocation {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	out := make([]*allocation, 0, len(t.byKey)+len(t.made))
-	for k, a := range t.byKey {
+	out := make([]*allocation, 0, t.opening)
+	for k, a := range t.byKey.list {
 		if a.inner == k {
 			out = append(out, a)
 		}
@@ -382,7 +381,7 @@ func (a *allocation) flow(number uint16, peer netip.AddrPort) Flow {
 
 // move lets the client be elsewhere.
 func (a *allocation) move(to source) {
-	a.home.keeper.withdraw(a)
+	a.home.flows.withdraw(a)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.from.Store(&to)
@@ -390,14 +389,19 @@ func (a *allocation) move(to source) {
 		a.drop(n, c)
 		moved := &channel{of: a, peer: c.peer, flow: a.flow(n, c.peer), expires: c.expires}
 		a.channels[n] = moved
-		a.ask(moved)
 	}
+	a.requestReview()
 }
 
 // spend says whether a packet of n bytes is within the limits.
 func (a *allocation) spend(n int) bool {
-	now := time.Now()
-	if a.user.spend(float64(n), now) {
+	if !a.user.limited() {
+		return true
+	}
+	if a.dormant.Load() && a.dormant.Swap(false) {
+		a.noteChange()
+	}
+	if a.user.spend(float64(n), time.Now()) {
 		return true
 	}
 	a.dropped.Add(1)
@@ -422,7 +426,7 @@ func (a *allocation) show() Allocation {
 	out, offloaded := a.look()
 	for i, c := range out.Channels {
 		if f, ok := offloaded[c.Number]; ok {
-			out.Channels[i].Engine = a.home.keeper.engineOf(f)
+			out.Channels[i].Engine = a.home.flows.engineOf(f)
 		}
 	}
 	return out

@@ -36,7 +36,7 @@ type Counters = relay.Counters
 var ErrUnsupported = relay.ErrUnsupported
 
 // Offloader relays flows without the server, which calls it from one goroutine at a time and never under a lock of the library's. One
-// that has Reconcile([]Flow) is told every ten seconds which flows live; one that has EngineOf(Flow) string, who has a flow.
+// that has Reconcile([]Flow) is told every ten seconds, or less often with many, which flows live; one that has EngineOf(Flow) string, who has a flow.
 type Offloader interface {
 	// Add begins to relay a flow; ErrUnsupported: the server goes on relaying it.
 	Add(Flow) error

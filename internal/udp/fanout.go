@@ -94,7 +94,7 @@ func (f *FanOut) Confirm(flow *Flow, now int64) {
 func (f *FanOut) Flush() {
 	if f.queued > 0 {
 		f.groupMessages()
-		f.triggers.send(f.memory, &f.socket.counters)
+		f.triggers.send(f.memory, f.socket.counters)
 		f.memory.groups = 0
 		f.settleMessages()
 		f.used, f.queued = 0, 0
@@ -235,7 +235,7 @@ func (f *FanOut) settleMessages() {
 			f.pending[InKernel] += uint64(e.count)
 		}
 	}
-	c := &f.socket.counters
+	c := f.socket.counters
 	c.sentDatagrams.Add(datagrams)
 	c.sentBytes.Add(bytes)
 	c.gsoSegments.Add(segments)

@@ -46,7 +46,7 @@ func (s *Socket) Post(b []byte, p Path) error {
 	if s.fd < 0 {
 		return net.ErrClosed
 	}
-	errno := sendDatagram(s.fd, &l.hdr, &s.counters)
+	errno := sendDatagram(s.fd, &l.hdr, s.counters)
 	switch errno {
 	case 0:
 		s.counters.sentDatagrams.Add(1)

@@ -153,9 +153,9 @@ func (s *Socket) Flush() {
 	s.tx.off, s.tx.reserved = 0, -1
 }
 
-// send hands the queued runs to the kernel and leaves the arena as it is. The runtime is not told of system calls that do not wait
+// sendRuns is send on s.fd. The runtime is not told of system calls that do not wait
 // (RawSyscall): for each that it is told of it wakes the thread that would look after those that do.
-func (s *Socket) send() {
+func (s *Socket) sendRuns() {
 	t := &s.tx
 	for i := 0; i < t.queue; {
 		n, _, errno := unix.RawSyscall6(unix.SYS_SENDMMSG, uintptr(s.fd),
@@ -214,7 +214,7 @@ func (s *Socket) sendSingly(i int) {
 		one := run{start: r.start + off, bytes: min(r.seg, r.bytes-off), count: 1}
 		t.iovs[i].Base = &t.arena[one.start]
 		t.iovs[i].SetLen(one.bytes)
-		switch sendDatagram(s.fd, &t.msgs[i].Hdr, &s.counters) {
+		switch sendDatagram(s.fd, &t.msgs[i].Hdr, s.counters) {
 		case 0:
 			s.countSent([]run{one})
 		case unix.EAGAIN, unix.ENOBUFS:

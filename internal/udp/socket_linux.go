@@ -25,7 +25,7 @@ type Socket struct {
 	group    int // how many sockets share the address
 
 	// Shared with other goroutines.
-	counters counters
+	counters *counters
 	gso      atomic.Bool
 	paused   atomic.Bool
 	awake    atomic.Bool  // a wake-up is in the eventfd
@@ -38,10 +38,11 @@ type Socket struct {
 	rx    receiver
 	late  receiver // of what can wait
 	tx    sender
+	loan  *loan // nil: fd is the socket's own
 }
 
 func newSocket(group int) *Socket {
-	return &Socket{fd: -1, aside: -1, group: group, wait: waiter{epoll: -1, timer: -1, event: -1}}
+	return &Socket{fd: -1, aside: -1, group: group, counters: new(counters), wait: waiter{epoll: -1, timer: -1, event: -1}}
 }
 
 // Listen opens a socket.

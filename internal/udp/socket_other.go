@@ -2,6 +2,11 @@
 
 package udp
 
+import (
+	"net/netip"
+	"syscall"
+)
+
 // Socket is a UDP socket. It belongs to one thread; Wake, Post, Stats, Features and LocalAddr
 // may be called from any.
 type Socket struct{ *portable }
@@ -29,3 +34,5 @@ func Mute(*Socket, bool) {}
 
 // SetAtomicDatagrams changes nothing.
 func SetAtomicDatagrams([]*Socket, bool) {}
+
+func borrowSocket(*Socket, syscall.RawConn, netip.AddrPort) *Socket { return nil }

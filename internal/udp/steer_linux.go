@@ -1,11 +1,25 @@
 package udp
 
-import "golang.org/x/sys/unix"
+import (
+	"errors"
+
+	"golang.org/x/sys/unix"
+)
 
 // Steer makes the kernel give datagrams of those peers to those of the sockets of s's group, and others by a hash of their source, as
 // without it. It replaces what was asked for before. It returns how many peers it could take. It may be called from any goroutine
 // before the socket is closed.
 func (s *Socket) Steer(rows []Steered) (int, error) {
+	for {
+		taken, err := s.attachProgram(rows)
+		if !errors.Is(err, unix.ENOMEM) || len(rows) == 0 {
+			return taken, err
+		}
+		rows = rows[:min(len(rows), steerInstructions/2)*3/4] // the program exceeds net.core.optmem_max
+	}
+}
+
+func (s *Socket) attachProgram(rows []Steered) (int, error) {
 	program, taken := steerProgram(rows, s.group, s.features.Aside)
 	filter := make([]unix.SockFilter, len(program))
 	for i, x := range program {

@@ -615,7 +615,7 @@ func TestWaitSurvivesSignals(t *testing.T) {
 }
 
 func TestZones(t *testing.T) {
-	s := &Socket{inet6: true}
+	s := &Socket{inet6: true, counters: new(counters)}
 	ap := netip.MustParseAddrPort("[fe80::1%7]:5000")
 	var sa sockaddr
 	if n := s.putSockaddr(&sa, ap); n != unix.SizeofSockaddrInet6 || sa.Scope_id != 7 {
@@ -694,7 +694,7 @@ func FuzzControl(f *testing.F) {
 	add(unix.SOL_UDP, unix.UDP_GRO, []byte{0xb0, 4, 0, 0})
 	add(unix.SOL_SOCKET, unix.SO_RXQ_OVFL, []byte{1, 0, 0, 0})
 	f.Add([]byte{})
-	s := &Socket{inet6: true}
+	s := &Socket{inet6: true, counters: new(counters)}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var c control
 		mem := unsafe.Slice((*byte)(unsafe.Pointer(&c)), unsafe.Sizeof(c))

@@ -82,6 +82,7 @@ type conn struct {
 	out   *sendqueue.Queue
 	began time.Time
 	said  atomic.Int64 // when something was last sent, since began
+	ended atomic.Bool
 }
 
 // New makes a Server.
@@ -135,6 +136,7 @@ func (s *Server) take(c net.Conn) *conn {
 		return nil
 	}
 	x.out = sendqueue.New(c, sendqueue.Config{})
+	x.out.LimitDelay()
 	s.conns[x.path] = x
 	s.from.Acquire(from)
 	s.running.Add(1)
@@ -147,13 +149,7 @@ func (s *Server) read(c *conn) {
 	defer s.running.Done()
 	defer s.drop(c)
 	in := &frames{conn: c.Conn}
-	for {
-		until := c.began.Add(time.Duration(c.said.Load()) + s.cfg.Idle)
-		if !time.Now().Before(until) {
-			s.idle.Add(1)
-			return
-		}
-		_ = c.SetReadDeadline(until) // fails on what is closed, as Read will
+	for open := s.extendDeadline(c); open; {
 		b, err := in.next()
 		switch {
 		case errors.Is(err, errTooLong):
@@ -161,7 +157,8 @@ func (s *Server) read(c *conn) {
 			return
 		case err != nil:
 			if ne := net.Error(nil); errors.As(err, &ne) && ne.Timeout() {
-				continue // something may have been sent meanwhile
+				open = s.extendDeadline(c) // something may have been sent meanwhile
+				continue
 			}
 			return
 		}
@@ -173,7 +170,19 @@ func (s *Server) read(c *conn) {
 	}
 }
 
+// extendDeadline reports false for a connection that has been idle for too long.
+func (s *Server) extendDeadline(c *conn) bool {
+	until := c.began.Add(time.Duration(c.said.Load()) + s.cfg.Idle)
+	if !time.Now().Before(until) {
+		s.idle.Add(1)
+		return false
+	}
+	_ = c.SetReadDeadline(until) // fails on what is closed, as Read will
+	return true
+}
+
 func (s *Server) drop(c *conn) {
+	c.ended.Store(true)
 	s.mu.Lock()
 	delete(s.conns, c.path)
 	s.from.Release(ratelimit.SourceOfAddr(c.path.Remote.Addr()))
@@ -183,21 +192,9 @@ func (s *Server) drop(c *conn) {
 
 // Send sends a datagram to who is connected by that path. It copies b and does not block.
 func (s *Server) Send(p udp.Path, b []byte) {
-	s.mu.Lock()
-	c := s.conns[p]
-	s.mu.Unlock()
-	if c == nil {
-		s.late.Add(1)
-		return
+	if t := s.OpenTunnel(p, nil); t != nil && t.Send(b, false) {
+		t.Flush()
 	}
-	length := [2]byte{byte(len(b) >> 8), byte(len(b))}
-	if len(b) > 0xffff || !c.out.Put(length[:], b) {
-		s.dropsOut.Add(1)
-		return
-	}
-	c.said.Store(int64(time.Since(c.began)))
-	s.framesOut.Add(1)
-	s.bytesOut.Add(uint64(len(b)))
 }
 
 // Stats returns the figures of now.
@@ -230,7 +227,7 @@ func (s *Server) Close() error {
 // frames reads a stream frame by frame (RFC 4571 §2). A frame that has come in part stays until the rest has.
 type frames struct {
 	conn io.Reader
-	buf  [2 + longest]byte
+	buf  [2 * (2 + longest)]byte
 	have int // bytes in buf
 	used int // of these, of frames that were returned
 }

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/internal/system/offheap"
+	"github.com/sotto-edge/sotto/internal/udp"
 )
 
 const (
@@ -240,6 +241,10 @@ func (s *shard) sort(k *socket, from *sockaddr, data, whole []byte) {
 			p := s.packet()
 			p.data, p.beside = data[headerSize:headerSize+length], false
 			s.add(w, &w.peers.socket, length)
+			return
+		}
+		if handle := k.port.handler.Load(); handle != nil && (*handle)(data, udp.Path{Remote: nameOf(from), Local: k.local.Addr()}) {
+			s.engine.stats.left.Add(1)
 			return
 		}
 	}

@@ -8,12 +8,14 @@ import (
 	"net/netip"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/udp"
 )
 
@@ -161,6 +163,24 @@ type Port struct {
 
 	shared  Shared // nil: the sockets are its own
 	reading sync.Mutex
+	handler atomic.Pointer[tunnel.ChannelHandler]
+}
+
+// SetChannelHandler has ChannelData without a flow offered to a function before it is queued for Read.
+// Package turn uses it.
+func (p *Port) SetChannelHandler(handle tunnel.ChannelHandler) {
+	p.handler.Store(&handle)
+	if shared, ok := p.shared.(tunnel.Port); ok {
+		shared.SetChannelHandler(handle)
+	}
+}
+
+// SyscallConn gives access to a socket of the port, for sending.
+func (p *Port) SyscallConn() (syscall.RawConn, error) {
+	if p.shared != nil {
+		return nil, errors.ErrUnsupported
+	}
+	return options{p.sockets[0]}, nil
 }
 
 // Listen opens a port at one address of this host.

@@ -113,6 +113,8 @@ func listOverloadFaults(load sfu.Load) []health.Fault {
 		fault.Found, effect = "a media thread is at its CPU limit", "its video is reduced"
 	case load.Overload == sfu.OverloadNone:
 		return nil
+	case budget.Resource == sfu.ResourceProcess:
+		fault = health.Fault{Found: "the process uses nearly all of its cores (" + budget.Limit + ")", Remedy: "add cores or nodes, or let more clients reach the UDP media port"}
 	case budget.Resource == sfu.ResourceCPUQuota:
 		fault = health.Fault{Found: "the CPU quota is nearly used up (" + budget.Limit + ")", Remedy: "raise the CPU limit of the container or service, or add nodes"}
 	case budget.Resource == sfu.ResourceUplink:

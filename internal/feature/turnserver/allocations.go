@@ -51,6 +51,6 @@ func (s *Server) EndAllocation(_ context.Context, id string) error {
 
 // HasAllocations reports whether any client has an allocation.
 func (s *Server) HasAllocations() bool {
-	active := s.Stats().Allocations
-	return active.UDP+active.TCP+active.TLS+active.DTLS > 0
+	server := s.server.Load()
+	return server != nil && server.HasAllocations()
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/net/proxyproto"
+	"github.com/sotto-edge/sotto/internal/net/sendqueue"
 	"github.com/sotto-edge/sotto/turn"
 )
 
@@ -309,7 +310,7 @@ func (s *listenerSet) serveStream(l net.Listener, transport turn.Transport) []tu
 	case s.cfg.DetectTLS:
 		return detectTLS(l, s.cert)
 	case transport == turn.TLS:
-		l = tls.NewListener(l, s.cert.TLSConfig())
+		l = tls.NewListener(sendqueue.WrapListener(l), s.cert.TLSConfig())
 	}
 	return []turn.Listener{{Listener: l, Transport: transport}}
 }

@@ -40,7 +40,8 @@ type network struct {
 	listeners *listenerSet
 
 	applied turn.Addresses
-	issued  bool // ClientURLs were built with an ACME certificate
+	local   []netip.Prefix // as the policies last got them
+	issued  bool           // ClientURLs were built with an ACME certificate
 	info    atomic.Pointer[Info]
 	cancel  context.CancelFunc
 	running sync.WaitGroup
@@ -106,7 +107,10 @@ func (n *network) refresh(server *turn.Server) {
 	if !reflect.DeepEqual(a, n.applied) || n.issued != n.hasIssuedCertificate() {
 		n.apply(server, a, local)
 		n.log.Info("TURN addresses changed", "urls", n.info.Load().ClientURLs, "from4", a.Relay4, "from6", a.Relay6)
+	} else if !slices.Equal(local, n.local) {
+		server.SetAddresses(a) // applies the policies to the offloaded flows
 	}
+	n.local = local
 	n.listeners.update(server, local, a.Discovery, time.Now())
 }
 

@@ -122,3 +122,6 @@ func (c *conn) Close() error {
 	}
 	return c.Conn.Close()
 }
+
+// Unwrap lets a sendqueue.Queue write to the socket.
+func (c *conn) Unwrap() net.Conn { return c.Conn }

@@ -64,3 +64,6 @@ func (c *tlsOnlyConn) Read(b []byte) (int, error) {
 	_, _ = io.CopyN(io.Discard, c.Conn, lingerBytes)
 	return 0, errPlainHTTP
 }
+
+// Unwrap lets a sendqueue.Queue write to the socket.
+func (c *tlsOnlyConn) Unwrap() net.Conn { return c.Conn }

@@ -132,3 +132,6 @@ type proxiedConn struct {
 
 // RemoteAddr returns the address of the proxy's client.
 func (c *proxiedConn) RemoteAddr() net.Addr { return c.client }
+
+// Unwrap lets a sendqueue.Queue write to the socket.
+func (c *proxiedConn) Unwrap() net.Conn { return c.Conn }

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/net/sendqueue"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -235,7 +236,7 @@ func (p *Mux) sort(c net.Conn) (net.Listener, net.Conn) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), p.cfg.Patience)
 	defer cancel()
-	inner := tls.Server(c, p.cfg.TLS)
+	inner := tls.Server(sendqueue.NewTransport(c), p.cfg.TLS)
 	if inner.HandshakeContext(ctx) != nil {
 		return nil, nil
 	}
@@ -281,6 +282,9 @@ func (c *begun) Read(b []byte) (int, error) {
 	}
 	return c.Conn.Read(b)
 }
+
+// Unwrap lets a sendqueue.Queue write to the socket.
+func (c *begun) Unwrap() net.Conn { return c.Conn }
 
 // consumePrefix moves bytes from prefix to b, and frees the prefix's buffer once it is empty.
 func consumePrefix(b []byte, prefix *[]byte) int {

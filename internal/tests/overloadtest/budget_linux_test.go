@@ -130,10 +130,16 @@ func TestCPUQuotaSparesTheFirstMeeting(t *testing.T) {
 	first := n.startFirstMeeting()
 	n.startLoad()
 	n.startLoad()
-	awaitMedia(t, first[0], time.Now().Add(3*time.Second))
+	n.halveCPUTime(first[0])
+	n.expectProtection(first, time.Now(), sfu.ResourceCPUQuota, "the CPU quota is nearly used up")
+}
+
+// halveCPUTime sets the quota to half of what the node uses.
+func (n *limitedNode) halveCPUTime(p *probe.Participant) {
+	t := n.t
+	awaitMedia(t, p, time.Now().Add(3*time.Second))
 	before, from := n.readMetric("process_cpu_seconds_total"), time.Now()
-	awaitMedia(t, first[0], from.Add(3*time.Second))
+	awaitMedia(t, p, from.Add(3*time.Second))
 	n.setQuota((n.readMetric("process_cpu_seconds_total") - before) / time.Since(from).Seconds() / 2)
 	t.Logf("the quota is %.3f cores", n.cores)
-	n.expectProtection(first, time.Now(), sfu.ResourceCPUQuota, "the CPU quota is nearly used up")
 }

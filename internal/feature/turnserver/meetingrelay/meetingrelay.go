@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/turnserver"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
@@ -76,7 +77,14 @@ type mediaCarrier struct {
 }
 
 // Send implements sfu.Carrier.
-func (c mediaCarrier) Send(p udp.Path, b []byte) {
-	port := cmp.Or(c.public.FindMediaPort(p.Local), c.port) // the client expects that of the candidate
-	c.server.FromMedia(p.Remote, netip.AddrPortFrom(p.Local, port), b)
+func (c mediaCarrier) Send(p udp.Path, b []byte) { c.server.FromMedia(p.Remote, c.findCandidate(p), b) }
+
+// OpenTunnel implements tunnel.Opener.
+func (c mediaCarrier) OpenTunnel(p udp.Path, senders *udp.Senders) tunnel.Tunnel {
+	return c.server.OpenTunnel(p.Remote, c.findCandidate(p), senders)
+}
+
+// findCandidate returns the address from which the client expects a path's packets.
+func (c mediaCarrier) findCandidate(p udp.Path) netip.AddrPort {
+	return netip.AddrPortFrom(p.Local, cmp.Or(c.public.FindMediaPort(p.Local), c.port))
 }

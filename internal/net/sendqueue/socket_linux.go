@@ -1,0 +1,54 @@
+package sendqueue
+
+import (
+	"net"
+	"syscall"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// socket writes to a TCP socket without waiting. The Queue's lock guards it.
+type socket struct {
+	raw     syscall.RawConn
+	send    func(fd uintptr) // bound once, so that writing does not allocate
+	data    []byte
+	written int
+}
+
+// findSocket looks through the wrappers that pass writes on unchanged, which they say with a method Unwrap.
+func findSocket(conn net.Conn) *socket {
+	switch c := conn.(type) {
+	case interface{ Unwrap() net.Conn }:
+		return findSocket(c.Unwrap())
+	case *net.TCPConn:
+		if raw, err := c.SyscallConn(); err == nil {
+			s := &socket{raw: raw}
+			s.send = s.sendData
+			return s
+		}
+	}
+	return nil
+}
+
+// tryWrite returns the number of bytes that the socket has taken, which is 0 after any error.
+func (s *socket) tryWrite(b []byte) int {
+	s.data, s.written = b, 0
+	_ = s.raw.Control(s.send)
+	s.data = nil
+	return s.written
+}
+
+// sendData does not tell the runtime of the system call, which would wake its monitor thread.
+func (s *socket) sendData(fd uintptr) {
+	n, _, errno := unix.RawSyscall6(unix.SYS_SENDTO, fd, uintptr(unsafe.Pointer(&s.data[0])), uintptr(len(s.data)), unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL, 0, 0)
+	if errno == 0 {
+		s.written = int(n)
+	}
+}
+
+func (s *socket) limitUnsent(bytes int) {
+	_ = s.raw.Control(func(fd uintptr) {
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes) // without it, a slow client only lags more
+	})
+}

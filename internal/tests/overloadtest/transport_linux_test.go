@@ -1,0 +1,77 @@
+package overloadtest
+
+import (
+	"crypto/tls"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/pion/turn/v5"
+
+	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/probe"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/sfu"
+)
+
+// connectOver returns the settings of a client that has only the given transport of `sotto bench capacity`.
+func (n *limitedNode) connectOver(transport string) client.Config {
+	t, server := n.t, fmt.Sprintf("%s:%d", n.Addr, n.Ports.TURN)
+	var conn net.PacketConn
+	switch transport {
+	case "udp", "tcp":
+		return client.Config{TCP: transport == "tcp"}
+	case "turn":
+		conn = must.Get(net.ListenPacket("udp4", "127.0.0.1:0"))(t)
+	case "turn-tcp":
+		conn = turn.NewSTUNConn(must.Get(net.Dial("tcp", server))(t))
+	case "turn-tls":
+		conn = turn.NewSTUNConn(must.Get(tls.Dial("tcp", n.HTTPS().String(), appliancelab.InsecureTLS()))(t))
+	}
+	c := must.Get(turn.NewClient(&turn.ClientConfig{TURNServerAddr: server, Conn: conn, Username: "ann", Password: "her password", RTO: time.Second}))(t)
+	t.Cleanup(func() {
+		c.Close()
+		_ = conn.Close()
+	})
+	must.Succeed(t, c.Listen())
+	return client.Config{Conn: must.Get(c.Allocate())(t)}
+}
+
+// startBench holds meetings of 60 participants in all until the test ends.
+func (n *limitedNode) startBench(certificate, transport string) {
+	t, token := n.t, filepath.Join(n.t.TempDir(), "token")
+	_, opener, _ := lab.Run(t, "ctl", "--data", n.DataDir, "tokens", "opener")
+	must.Succeed(t, os.WriteFile(token, []byte(opener), 0o600))
+	lab.StartProcess(t, nil, lab.Command(t, "bench", "capacity", "--url", n.url, "--ca", certificate, "--token", token,
+		"--transport", transport, "--start", "60", "--max", "60", "--rate", "20", "--duration", "10m"))
+	must.WaitFor(t, "the load", func() bool { return n.readMetric("sotto_signaling_sessions") == 63 })
+}
+
+// Everybody uses one transport, and the node gets half of the CPU time that they take.
+func TestEveryTransportSparesTheFirstMeeting(t *testing.T) {
+	suite.Require(t, suite.Media)
+	suite.RequireRoot(t)
+	for _, transport := range []string{"udp", "tcp", "turn", "turn-tcp", "turn-tls"} {
+		t.Run(transport, func(t *testing.T) {
+			l := lab.Start(t, lab.Config{TOML: `media = {shards = 1}
+turn = {enabled = true, users = ["ann:her password"]}`})
+			n := limitNode(t, l.Nodes[0], l.URL)
+			var first []*probe.Participant
+			for room := n.createRoom(); len(first) < 3; {
+				first = append(first, must.Get(n.join(room, probe.Config{VideoBitrate: 500_000, Client: n.connectOver(transport)}))(t))
+			}
+			n.startBench(l.CertFile, transport)
+			n.halveCPUTime(first[0])
+			if rounds, sent := n.readMetric("sotto_sfu_shards_deferred_writes_total"), n.readMetric("sotto_sfu_shards_packets_out_total"); 100*rounds > sent {
+				t.Errorf("the shard left %v writes to goroutines, for %v packets", rounds, sent)
+			}
+			n.expectProtection(first, time.Now(), sfu.ResourceCPUQuota, "the CPU quota is nearly used up")
+		})
+	}
+}

@@ -1,0 +1,177 @@
+package sfu
+
+import (
+	"net/netip"
+	"sync"
+
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
+	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/udp"
+)
+
+// Carrier takes datagrams to clients by another way than the socket. Send copies b and must not block: what cannot go is lost. One
+// goroutine at a time calls it.
+type Carrier interface{ Send(p udp.Path, b []byte) }
+
+// Carry says who takes what goes out by a way, with Config.Beside.
+func (n *Node) Carry(w udp.Way, c Carrier) {
+	opener, ok := c.(tunnel.Opener)
+	if !ok {
+		opener = &serialCarrier{carrier: c}
+	}
+	n.carriers[w].Store(&opener)
+}
+
+// Deliver takes a datagram that came by another way than the socket, as if it had come from p.Remote; it copies it. Answers go to the
+// Carrier of p.Way. False: there is no room, and it is lost. Any goroutine may call it, with Config.Beside.
+func (n *Node) Deliver(p udp.Path, b []byte) bool {
+	s := n.places.findTunneled(&p)
+	if s == nil {
+		s = n.shards[0] // it passes a connectivity check on to its session's shard
+	}
+	return s.deliver(&udp.Datagram{Data: b, Path: p})
+}
+
+// serialCarrier makes tunnels of a Carrier that has only Send.
+type serialCarrier struct {
+	mu      sync.Mutex
+	carrier Carrier
+}
+
+func (c *serialCarrier) OpenTunnel(p udp.Path, _ *udp.Senders) tunnel.Tunnel {
+	return &serialTunnel{serialCarrier: c, path: p}
+}
+
+type serialTunnel struct {
+	*serialCarrier
+	path    udp.Path
+	written tunnel.Written
+}
+
+func (t *serialTunnel) Send(b []byte, _ bool) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.carrier.Send(t.path, b)
+	t.written.Datagrams, t.written.Bytes = t.written.Datagrams+1, t.written.Bytes+uint64(len(b))
+	return true
+}
+
+func (t *serialTunnel) Flush() (w tunnel.Written) {
+	w, t.written = t.written, w
+	return w
+}
+
+// shardOutput is a shard's transport.Output for all ways. It belongs to the shard's thread.
+type shardOutput struct {
+	*udp.Socket
+	shard    *shard
+	senders  *udp.Senders
+	reserved []byte
+
+	tunnels [udp.Ways]map[netip.AddrPort]*openTunnel // to the addresses of the shard's sessions
+	last    *openTunnel                              // a subscriber's packets come together
+	pending []*openTunnel                            // that need a Flush
+
+	packets, deferredWrites uint64
+}
+
+type openTunnel struct {
+	tunnel.Tunnel
+	path    udp.Path
+	pending bool
+}
+
+func newShardOutput(s *shard) *shardOutput {
+	o := &shardOutput{Socket: s.sock, shard: s, senders: udp.NewSenders(s.sock)}
+	for way := range o.tunnels {
+		o.tunnels[way] = map[netip.AddrPort]*openTunnel{}
+	}
+	return o
+}
+
+// Reserve implements transport.Output.
+func (o *shardOutput) Reserve(n int) []byte {
+	o.reserved = o.Socket.Reserve(n)
+	return o.reserved
+}
+
+// Commit implements transport.Output.
+func (o *shardOutput) Commit(n int, p udp.Path) {
+	if p.Way == udp.Wire || n == 0 {
+		o.Socket.Commit(n, p)
+		return
+	}
+	o.Socket.Commit(0, p)
+	b, t := o.reserved[:n], o.last
+	if t == nil || t.path != p {
+		t = o.tunnels[p.Way][p.Remote]
+	}
+	if t == nil || t.path != p || !t.Send(b, isVideo(b)) {
+		if t = o.openTunnel(p); t == nil || !t.Send(b, isVideo(b)) {
+			return
+		}
+	}
+	if o.last = t; !t.pending {
+		t.pending, o.pending = true, append(o.pending, t)
+	}
+}
+
+// PassToShard takes a datagram that another node has addressed to another shard.
+func (o *shardOutput) PassToShard(index int, d *udp.Datagram) bool {
+	shards := o.shard.node.shards
+	if index < len(shards) {
+		shards[index].deliver(d) // a loss is counted
+	}
+	return index < len(shards)
+}
+
+// firefoxOpus is the payload type of Opus in Firefox's own offers. Those of other browsers have the SFU's.
+const firefoxOpus = 109
+
+// isVideo reports whether a datagram is an RTP packet other than audio.
+func isVideo(b []byte) bool {
+	if len(b) < rtp.FixedHeaderLen || udp.Classify(b) != udp.KindRTP || rtp.IsRTCP(b) {
+		return false
+	}
+	payloadType := b[1] & 0x7f
+	return payloadType != opus.PayloadType && payloadType != red.PayloadType && payloadType != firefoxOpus
+}
+
+// openTunnel keeps the tunnel only for a session's address, because nothing would remove a stranger's.
+func (o *shardOutput) openTunnel(p udp.Path) *openTunnel {
+	n := o.shard.node
+	opener := n.carriers[p.Way].Load()
+	if opener == nil {
+		return nil
+	}
+	t := &openTunnel{Tunnel: (*opener).OpenTunnel(p, o.senders), path: p}
+	if t.Tunnel == nil {
+		return nil
+	}
+	if n.places.findTunneled(&p) == o.shard {
+		o.tunnels[p.Way][p.Remote] = t
+	}
+	return t
+}
+
+// forgetTunnel drops the tunnel to an address that is no longer the shard's.
+func (o *shardOutput) forgetTunnel(p udp.Path) {
+	delete(o.tunnels[p.Way], p.Remote)
+	o.last = nil
+}
+
+// flushRound sends all that is queued. It writes each stream once.
+func (o *shardOutput) flushRound() {
+	if o.Flush(); len(o.pending) == 0 {
+		return
+	}
+	for _, t := range o.pending {
+		w := t.Flush()
+		if t.pending, o.packets = false, o.packets+w.Datagrams; w.Deferred {
+			o.deferredWrites++
+		}
+		o.shard.tunneledBytes.Add(w.Bytes + frameOverhead*w.Datagrams)
+	}
+	o.senders.Flush()
+	o.pending = emptyList(o.pending)
+}

@@ -1,0 +1,86 @@
+package sfu
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"github.com/sotto-edge/sotto/internal/pktbuf"
+	"github.com/sotto-edge/sotto/internal/system/offheap"
+	"github.com/sotto-edge/sotto/internal/system/spsc"
+	"github.com/sotto-edge/sotto/internal/udp"
+)
+
+// datagramQueueSize holds a polling interval of 200 000 datagrams a second.
+const datagramQueueSize = 2048
+
+// datagramQueue passes datagrams from any goroutines to one reader. It drops and counts those that find
+// it full, and takes no memory before the first.
+type datagramQueue struct {
+	mu      sync.Mutex // among the writers
+	ring    atomic.Pointer[spsc.Ring[queuedDatagram]]
+	buffers []byte // pktbuf.Size for each entry
+	dropped atomic.Uint64
+}
+
+type queuedDatagram struct {
+	data      []byte
+	path      udp.Path
+	arrivedAt int64
+}
+
+func (q *datagramQueue) put(d *udp.Datagram, now int64) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	ring := q.ring.Load()
+	if ring == nil {
+		ring = spsc.New[queuedDatagram](datagramQueueSize)
+		q.buffers = offheap.Bytes(ring, ring.Cap()*pktbuf.Size)
+		q.ring.Store(ring)
+	}
+	slot := ring.Slot()
+	if slot == nil {
+		q.dropped.Add(1)
+		return false
+	}
+	if len(d.Data) > pktbuf.Size { // no packet is that long, and anyone could make it look like overload
+		return false
+	}
+	start := ring.Place() * pktbuf.Size
+	*slot = queuedDatagram{append(q.buffers[start:start:start+len(d.Data)], d.Data...), d.Path, now - d.Waited}
+	ring.Push()
+	ring.Publish()
+	return true
+}
+
+// peek returns the oldest datagram, or nil. It is the reader's until pop.
+func (q *datagramQueue) peek() *queuedDatagram {
+	if ring := q.ring.Load(); ring != nil {
+		return ring.Front()
+	}
+	return nil
+}
+
+func (q *datagramQueue) pop() { q.ring.Load().Pop() }
+
+// deliver queues a datagram that the shard's socket has not received. Any goroutine may call it.
+func (s *shard) deliver(d *udp.Datagram) bool {
+	if !s.inbox.put(d, s.node.now()) {
+		return false
+	}
+	if s.asleep.Load() != 0 && !s.polling.Load() {
+		s.sock.Wake()
+	}
+	return true
+}
+
+// readInbox gives up to a batch of delivered datagrams to the Mux, and returns their number.
+func (s *shard) readInbox(batch []udp.Datagram, now int64) (n int) {
+	for d := s.inbox.peek(); d != nil && n < len(batch); d = s.inbox.peek() {
+		batch[0] = udp.Datagram{Data: d.data, Path: d.path, Waited: max(0, now-d.arrivedAt)}
+		s.mux.Receive(batch[:1], now)
+		s.inbox.pop()
+		n++
+	}
+	s.delivered += uint64(n)
+	return n
+}

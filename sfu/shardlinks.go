@@ -1,0 +1,85 @@
+package sfu
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/sotto-edge/sotto/sfu/forward"
+)
+
+// linkRoom is the number of packets that may be under way from one shard to another: some tens of milliseconds.
+const linkRoom = 1024
+
+// shardLink is a shard's end of the links to and from another one.
+type shardLink struct {
+	to      *shard
+	out, in *forward.Link
+	dropped uint64 // of out, as last reported to the other shard
+}
+
+// linkTable holds the links between the shards. Two shards get theirs when they first share a track.
+type linkTable struct {
+	mu    sync.Mutex
+	links map[[2]*shard]*forward.Link // by sender and receiver
+
+	sources []*shard // from which sessions have moved; only one migration runs at a time
+}
+
+// connectMigration links a migration's target to every shard on which its tracks may have begun. Other nodes
+// of a cascade go on addressing that shard, which passes their messages on.
+func (t *linkTable) connectMigration(from, to *shard) {
+	if !slices.Contains(t.sources, from) {
+		t.sources = append(t.sources, from)
+	}
+	for _, source := range t.sources {
+		if source != to {
+			t.connectShards(source, to)
+		}
+	}
+}
+
+// connectShards returns the links from a to b and back. Each shard knows them before it runs what is posted later.
+func (t *linkTable) connectShards(a, b *shard) (forth, back *forward.Link) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if forth = t.links[[2]*shard{a, b}]; forth != nil {
+		return forth, t.links[[2]*shard{b, a}]
+	}
+	if t.links == nil {
+		t.links = map[[2]*shard]*forward.Link{}
+	}
+	forth, back = forward.NewLink(linkRoom), forward.NewLink(linkRoom)
+	t.links[[2]*shard{a, b}], t.links[[2]*shard{b, a}] = forth, back
+	a.post(func(int64) { a.addLink(shardLink{to: b, out: forth, in: back}) })
+	b.post(func(int64) { b.addLink(shardLink{to: a, out: back, in: forth}) })
+	return forth, back
+}
+
+func (s *shard) addLink(l shardLink) {
+	s.linked, s.out[l.to.index] = append(s.linked, l), l.out
+}
+
+// links takes in a batch from each of the other shards, and returns how much it was.
+func (s *shard) links(now int64) (n int) {
+	for i := range s.linked {
+		n += s.linked[i].in.Receive(s.router, s.mux, batchSize, now)
+	}
+	if n > 0 {
+		s.mediaAt = now
+	}
+	return n
+}
+
+// publish hands over what there is for other shards, and wakes those that sleep.
+func (s *shard) publish() {
+	for i := range s.linked {
+		l := &s.linked[i]
+		if dropped := l.out.Counters.Dropped; dropped != l.dropped {
+			l.to.inboundLinkDrops.Add(dropped - l.dropped)
+			l.dropped = dropped
+		}
+		if l.out.Publish() && l.to.asleep.Load() != 0 {
+			l.to.sock.Wake()
+		}
+	}
+}

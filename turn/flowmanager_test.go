@@ -1,0 +1,100 @@
+package turn
+
+import (
+	"net/netip"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sotto-edge/sotto/turn/policy"
+)
+
+// flowSet is an offloader that only records its flows.
+type flowSet struct {
+	NoOffloader
+	flows map[Flow]bool
+}
+
+func (s flowSet) Add(f Flow) error { s.flows[f] = true; return nil }
+func (s flowSet) Remove(f Flow)    { delete(s.flows, f) }
+
+// bindTestChannel returns a server that has one allocation with one channel.
+func bindTestChannel(offloader Offloader) (*Server, *allocation, Flow) {
+	listener, peer := netip.MustParseAddrPort("198.18.0.1:3478"), netip.MustParseAddrPort("198.18.0.2:5000")
+	s := &Server{cfg: Config{Offloader: offloader}, table: newTable(), network: newNetwork(Addresses{Relay4: listener.Addr()})}
+	s.flows = newFlowManager(s)
+
+	var from source
+	from.transport, from.server, from.path.Local = UDP, listener, listener.Addr()
+	from.client = netip.MustParseAddrPort("198.18.1.1:4000")
+
+	owner := &user{bytes: new(policy.Bucket), realm: &realm{bytes: new(policy.Bucket)}}
+	owner.realm.Peers = policy.NewPeers([]netip.Prefix{netip.PrefixFrom(peer.Addr(), 32)}, nil)
+	a := &allocation{home: s, user: owner, rel: &relayed{user: owner}}
+	a.from.Store(&from)
+	const number = 0x4001
+	a.channels = map[uint16]*channel{number: {of: a, peer: peer, flow: a.flow(number, peer), expires: time.Now().Add(channelLife)}}
+	s.table.byKey.set(a.inner, a)
+	return s, a, a.channels[number].flow
+}
+
+// A move withdraws an allocation's channels and then replaces them. A review can run
+// between the two steps, and must not offload a flow to the client's old address.
+func TestMoveOffloadsOnlyTheNewAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		offloader := flowSet{flows: map[Flow]bool{}}
+		s, a, flow := bindTestChannel(offloader)
+		before, after := *a.at(), *a.at()
+		after.client = netip.MustParseAddrPort("198.18.2.1:4000")
+
+		checkOffloaded := func(client netip.AddrPort) {
+			t.Helper()
+			s.flows.reviewAll()
+			s.flows.finishTasks()
+			if want := (Flow{Client: client, Server: flow.Server, Peer: flow.Peer, Channel: flow.Channel}); len(offloader.flows) != 1 || !offloader.flows[want] {
+				t.Fatalf("offloaded %v, want only %v", offloader.flows, want)
+			}
+		}
+		checkOffloaded(before.client)
+
+		s.flows.withdraw(a)
+		s.flows.reviewAll()
+		if s.flows.finishTasks(); len(offloader.flows) != 0 {
+			t.Fatalf("a withdrawn flow is offloaded again: %v", offloader.flows)
+		}
+		a.move(after)
+		checkOffloaded(after.client)
+	})
+}
+
+// countingOffloader counts how often its flows' counters are read.
+type countingOffloader struct {
+	flowSet
+	reads *int
+}
+
+func (o countingOffloader) Count(Flow) (up, down Counters, ok bool) {
+	*o.reads++
+	return up, down, true
+}
+
+func TestIdleFlowIsLeftAloneUntilItsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		offloader := countingOffloader{flowSet{flows: map[Flow]bool{}}, new(int)}
+		s, _, _ := bindTestChannel(offloader)
+		go s.flows.run()
+		defer s.flows.close()
+		s.flows.reviewAll()
+		countFlows := func() int {
+			synctest.Wait()
+			return len(offloader.flows)
+		}
+		time.Sleep(channelLife - time.Second)
+		if most := int(channelLife / reconcileInterval); countFlows() != 1 || *offloader.reads > most {
+			t.Errorf("%d flows after %d reads, want 1 after at most %d", countFlows(), *offloader.reads, most)
+		}
+		if time.Sleep(time.Second - time.Millisecond); countFlows() != 0 {
+			t.Error("the flow outlives its channel")
+		}
+	})
+}

@@ -1,0 +1,99 @@
+package turn
+
+import (
+	"encoding/binary"
+	"net/netip"
+
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
+	"github.com/sotto-edge/sotto/internal/udp"
+)
+
+// OpenTunnel is FromMedia for a shard of this process's SFU, which then writes to the client itself. It
+// returns nil if no allocation has the relayed address.
+func (s *Server) OpenTunnel(relayed, from netip.AddrPort, senders *udp.Senders) tunnel.Tunnel {
+	r := s.network.relays.find(told{addr: relayed})
+	if r == nil {
+		s.counters.refused.Add(1)
+		return nil
+	}
+	return &mediaTunnel{relayed: r, peer: from, senders: senders}
+}
+
+// mediaTunnel implements tunnel.Tunnel. It checks every datagram against the allocation, and caches only
+// how the client's present address is reached.
+type mediaTunnel struct {
+	relayed *relayed
+	peer    netip.AddrPort
+	senders *udp.Senders
+
+	client *source
+	sender *udp.Socket // of the client's UDP port; may be nil
+	stream *stream     // may be nil
+	sent   Counters    // in this round
+}
+
+func (t *mediaTunnel) Send(b []byte, bulk bool) bool {
+	r := t.relayed
+	if r.ended.Load() {
+		return false
+	}
+	a, number := r.admitFromPeer(t.peer, len(b))
+	if a == nil {
+		return true
+	}
+	if at := a.at(); at != t.client {
+		t.followClient(at)
+	}
+	t.sent.Packets, t.sent.Bytes = t.sent.Packets+1, t.sent.Bytes+uint64(len(b))
+	var header [channelHeaderSize]byte
+	binary.BigEndian.PutUint32(header[:], uint32(number)<<16|uint32(len(b)))
+	switch {
+	case number == 0 || t.stream == nil && t.sender == nil:
+		t.client.sendData(t.peer, number, b)
+	case t.stream != nil:
+		t.stream.addFrame(bulk, header[:], b, padding[:-len(b)&3])
+	default:
+		frame := t.sender.Reserve(channelHeaderSize + len(b))
+		copy(frame[copy(frame, header[:]):], b)
+		t.sender.Commit(len(frame), t.client.path)
+	}
+	return true
+}
+
+func (t *mediaTunnel) followClient(at *source) {
+	t.Flush()
+	t.client, t.sender, t.stream = at, nil, nil
+	switch port := at.port.(type) {
+	case *datagrams:
+		t.sender = t.senders.Find(port.socket)
+	case *stream:
+		t.stream = port
+		port.queue.LimitDelay()
+	}
+}
+
+func (t *mediaTunnel) Flush() (w tunnel.Written) {
+	t.relayed.server.relayed.down.addMany(t.sent)
+	if t.sender == nil {
+		w = tunnel.Written{Datagrams: t.sent.Packets, Bytes: t.sent.Bytes, Deferred: t.stream != nil && t.stream.queue.Flush()}
+	}
+	t.sent = Counters{}
+	return w
+}
+
+// relayToMedia is the tunnel.ChannelHandler of a UDP port. It takes ChannelData for the media port from a
+// client that has not moved, which needs neither pion/turn nor the offloader.
+func (d *datagrams) relayToMedia(b []byte, from udp.Path) bool {
+	k := key{client: from.Remote, server: d.at}
+	a := d.server.table.get(k)
+	if a == nil || a.at().key != k || len(b) < channelHeaderSize {
+		return false
+	}
+	end := channelHeaderSize + int(binary.BigEndian.Uint16(b[2:]))
+	to, bound := a.peerOf(binary.BigEndian.Uint16(b))
+	if !bound || end > len(b) || a.rel.peers.findRoute(to).route != routeMedia {
+		return false
+	}
+	a.rel.peers.relay(b[channelHeaderSize:end], to, false)
+	return true
+}
