@@ -49,7 +49,7 @@ type Node struct {
 	MaxSessions     int     `json:"maxSessions"`
 	CPU             float64 `json:"cpu" doc:"Utilization of its media threads, from 0 to 1."`
 
-	Resource     string  `json:"resource,omitempty" doc:"What it has the least of to spare: threads, cpu_quota or uplink."`
+	Resource     string  `json:"resource,omitempty" doc:"What it has the least of to spare: threads, process, cpu_quota or uplink."`
 	ResourceUsed float64 `json:"resourceUsed,omitempty" doc:"The used share of that, from 0 to 1. From 0.8 it takes no new meeting."`
 
 	StrandedClients int `json:"strandedClients,omitempty" doc:"Set while clients cannot reach its media port: the number of clients whose ICE checks fail here and succeed on another node. It then gets no meetings, unless no other node can take them."`

@@ -29,6 +29,8 @@ type Coder struct {
 	reading bool
 	compact bool
 	version int
+	parts   []Part // nil without TrackParts
+	owned   bool   // within BeginOwned
 }
 
 // NewWriter returns a Coder that appends to dst.
@@ -173,8 +175,10 @@ func List[T any](c *Coder, v *[]T, each func(c *Coder, e *T)) {
 	n := c.count(len(*v))
 	if !c.reading {
 		for i := range *v {
+			c.startPart(Owner{})
 			each(c, &(*v)[i])
 		}
+		c.startPart(Owner{})
 		return
 	}
 	if !c.r.OK() {

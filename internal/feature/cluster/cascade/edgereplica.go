@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/replica"
+	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/internal/system/bufpool"
 	"github.com/sotto-edge/sotto/sfu"
 )
@@ -175,6 +176,14 @@ type edgeCheckpoint struct {
 }
 
 func (k *edgeCheckpoint) Full() []byte { return encodeCheckpoint(k.line, k.Handover) }
+
+func (k *edgeCheckpoint) Parts() []plain.Part {
+	parts := []plain.Part{{}}
+	for _, p := range k.Handover.Parts() {
+		parts = append(parts, plain.Part{Start: len(checkpointPrefix) + len(k.line) + 1 + p.Start, Owner: p.Owner})
+	}
+	return parts
+}
 
 func (k *edgeCheckpoint) ICE() []byte {
 	line, _ := json.Marshal(edgeState{Conference: k.state.Conference}) // cannot fail for a string

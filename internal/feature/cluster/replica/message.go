@@ -37,6 +37,9 @@ const (
 
 	// From the hot standby to the witness.
 	kindTakeover
+
+	// From the owner to a hot standby whose last reply had keepsBase.
+	kindDelta // a kindCopy as the difference from the last one
 )
 
 // status is the result of a request. The values are part of the protocol.
@@ -48,6 +51,7 @@ const (
 	statusUnknown           // the receiver has no record of the term, and can promise nothing
 	statusSuperseded        // the other side has won: the sender must give up its role
 	statusRefused           // the request cannot be executed; see Detail
+	statusGap               // the receiver lacks the base of a delta, and needs the whole checkpoint
 )
 
 // termID identifies a term.
@@ -91,7 +95,7 @@ func (m *message) code(c *plain.Coder) {
 	plain.List(c, &m.Standbys, plain.Text[node.ID])
 	plain.Int(c, &m.Sessions)
 	c.Blob(&m.Data)
-	if m.Kind < kindReply || m.Kind > kindTakeover || m.Term.Room == "" || m.Sessions < 0 {
+	if m.Kind < kindReply || m.Kind > kindDelta || m.Term.Room == "" || m.Sessions < 0 {
 		c.Fail()
 	}
 }

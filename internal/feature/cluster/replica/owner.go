@@ -83,6 +83,9 @@ func (o *owner) run(ctx context.Context, previous *owner) {
 	default:
 		o.abandon(err)
 	}
+	if o.term != nil {
+		o.term.base.Wipe()
+	}
 	if o.abandoned.Load() && next == o.m.self {
 		next = ""
 	}
@@ -266,12 +269,16 @@ func (o *owner) send(ctx context.Context, i int, checkpoint Checkpoint) status {
 	default:
 		return statusOK
 	}
-	reply, err := f.conn.call(ctx, request)
+	var reply *message
+	var err error
+	if request.Kind == kindCopy {
+		reply, err = o.sendCopy(ctx, request, checkpoint)
+	} else {
+		reply, err = o.callStandby(ctx, f, request)
+	}
 	if err != nil {
 		return statusRetry
 	}
-	o.m.counters.checkpoints.Add(1)
-	o.m.counters.checkpointBytes.Add(int64(len(request.Data)))
 	switch reply.Status {
 	case statusOK:
 		f.sent, f.sentAt, f.acknowledged, f.unreached = sent, time.Now(), request.Kind, reply.Unreached

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/plain"
 )
 
 // Protocol is the ALPN name of the replication connections.
@@ -90,7 +91,8 @@ type Meeting interface {
 
 // Checkpoint is a snapshot of a meeting.
 type Checkpoint interface {
-	Full() []byte // holds SRTP keys
+	Full() []byte        // holds SRTP keys
+	Parts() []plain.Part // of Full
 	ICE() []byte
 	ICEDigest() [32]byte
 	Sessions() int

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/plain"
 )
 
 const (
@@ -45,6 +46,7 @@ type simulation struct {
 	refreshed []string
 	failing   map[string]bool // "freeze", "decode" or "activate"
 	gateDelay time.Duration   // how long SetStandbys waits for requests in progress
+	body      func(events int) string
 }
 
 type process struct {
@@ -222,6 +224,7 @@ func (p *process) Changed() <-chan struct{} {
 type state struct {
 	Next, Events int
 	ICEOnly      bool
+	Body         string // of simulation.body, if it is set
 }
 
 func (p *process) open(from state) {
@@ -329,6 +332,9 @@ func (m *fakeMeeting) Export(_ context.Context, mode Mode) (c Checkpoint, err er
 			return
 		}
 		snapshot := fakeCheckpoint{m, m.state}
+		if body := m.p.sim.body; body != nil {
+			snapshot.Body = body(m.Events)
+		}
 		switch snapshot.ICEOnly = mode == ICEOnly; mode {
 		case Copy:
 			snapshot.Next += testLease
@@ -350,6 +356,7 @@ func (c fakeCheckpoint) Full() []byte {
 	b, _ := json.Marshal(c.state)
 	return b
 }
+func (c fakeCheckpoint) Parts() []plain.Part { return []plain.Part{{Owner: plain.Owner{Kind: 1}}} }
 func (c fakeCheckpoint) ICE() []byte         { return []byte(`{"ICEOnly":true}`) }
 func (c fakeCheckpoint) ICEDigest() [32]byte { return [32]byte{1} }
 func (c fakeCheckpoint) Sessions() int       { return 2 }
@@ -380,7 +387,11 @@ func (s *fakeStandby) Update(_ context.Context, checkpoint []byte) error {
 		return errors.New("unknown version")
 	}
 	s.state = state{}
-	return json.Unmarshal(checkpoint, &s.state)
+	err := json.Unmarshal(checkpoint, &s.state)
+	if s.Body != "" && s.Body != s.p.sim.body(s.Events) {
+		s.p.sim.t.Errorf("%s has another state than the checkpoint of event %d", s.p.id, s.Events)
+	}
+	return err
 }
 
 func (s *fakeStandby) Unreached() []string {

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/feature/cluster/delta"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
@@ -44,6 +45,7 @@ type standbyTerm struct {
 	witness node.ID
 	hot     bool          // a checkpoint of this term has arrived
 	over    chan struct{} // closed when the term ends here
+	base    delta.Base    // the last checkpoint, if the next may be a delta
 }
 
 type standbySummary struct {
@@ -114,15 +116,18 @@ func (ss *standbys) handle(ctx context.Context, from *conn, m *message) *message
 	case s.latest.Instance != m.Term.Instance && s.from.peer != from.peer && (s.term != nil || !s.from.closed()):
 		return refuse(errors.New("the node stands by for another meeting in this room"))
 	}
-	if m.Kind == kindCopy && (s.term == nil || s.term.id != m.Term || s.term.owner != from) {
+	inTerm := m.Kind == kindCopy || m.Kind == kindDelta
+	if inTerm && (s.term == nil || s.term.id != m.Term || s.term.owner != from) {
 		return replyWith(statusUnknown)
 	}
-	if m.Kind != kindCopy {
+	if !inTerm {
 		s.endTerm()
 	}
-	s.latest, s.from, s.orphaned = m.Term, from, time.Time{}
-	if m.Kind == kindAppoint {
+	switch s.latest, s.from, s.orphaned = m.Term, from, (time.Time{}); {
+	case m.Kind == kindAppoint:
 		return ss.beginTerm(ctx, s, m)
+	case inTerm:
+		return ss.applyCopy(ctx, s, m)
 	}
 	return ss.apply(ctx, s, m)
 }
@@ -258,6 +263,7 @@ func (s *standby) resign(id termID) status {
 func (s *standby) endTerm() {
 	if t := s.term; t != nil {
 		s.term, s.ended = nil, t.id
+		t.base.Wipe()
 		t.owner.watch(-1)
 		close(t.over)
 	}

@@ -11,6 +11,7 @@ import (
 type counters struct {
 	takeovers, evictions, moves, abandoned, lost atomic.Int64
 	checkpoints, checkpointBytes, refused        atomic.Int64
+	deltas, gaps                                 atomic.Int64
 	lostConnections, malformed                   atomic.Int64
 }
 
@@ -34,6 +35,8 @@ type Stats struct {
 
 	Checkpoints     int64 `metric:"checkpoints_total" help:"Checkpoints sent to standbys."`
 	CheckpointBytes int64 `metric:"checkpoint_bytes_total" help:"Size of the checkpoints sent to standbys."`
+	Deltas          int64 `metric:"checkpoint_deltas_total" help:"Checkpoints that were sent as changes to the previous one."`
+	Gaps            int64 `metric:"checkpoint_gaps_total" help:"Changes that this node could not apply, so that it got the whole checkpoint instead."`
 	Refused         int64 `metric:"checkpoints_refused_total" help:"Checkpoints that this node could not import."`
 	LostConnections int64 `metric:"replication_disconnects_total" help:"Replication connections to other nodes that ended."`
 	Malformed       int64 `metric:"replication_malformed_total" help:"Malformed replication messages received."`
@@ -45,6 +48,7 @@ func (m *Manager) Stats() Stats {
 	s := Stats{
 		Takeovers: c.takeovers.Load(), Evictions: c.evictions.Load(), Moves: c.moves.Load(), Abandoned: c.abandoned.Load(), Lost: c.lost.Load(),
 		Checkpoints: c.checkpoints.Load(), CheckpointBytes: c.checkpointBytes.Load(), Refused: c.refused.Load(),
+		Deltas: c.deltas.Load(), Gaps: c.gaps.Load(),
 		LostConnections: c.lostConnections.Load(), Malformed: c.malformed.Load(),
 	}
 	for _, meeting := range m.statuses() {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/feature/cluster/delta"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
@@ -25,6 +26,8 @@ type ownerTerm struct {
 	conn    *conn  // to the witness; nil for databaseWitness
 	epoch   uint64 // of the database, for databaseWitness
 	failed  bool   // the standby did not acknowledge a checkpoint
+
+	base delta.Base // the checkpoint that the standby has kept, if any
 }
 
 // registration is the registration of a term with the database. It runs in the background, so that
@@ -159,6 +162,7 @@ func (o *owner) endTerm(ctx context.Context) error {
 // retireTerm lets the witness forget the term. Nothing waits for that: the record also expires.
 func (o *owner) retireTerm(ctx context.Context) {
 	witness, id := o.term.witness, o.id
+	o.term.base.Wipe()
 	o.term = nil
 	if witness != databaseWitness {
 		o.m.tasks.Go(func() { o.m.peers.ask(ctx, witness, message{Kind: kindRetire, Term: id}) })
