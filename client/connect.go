@@ -268,12 +268,15 @@ func (l *link) tryResume(ctx context.Context, timeout time.Duration) (conn *webs
 		}
 	}
 	l.keepalive.interval = 0
-	_, err = l.first(ctx, conn, &wire.Resume{
+	reply, err := l.first(ctx, conn, &wire.Resume{
 		Version: wire.Version, Session: l.sessionID, ResumeToken: l.secret, LastSeq: l.lastSeq.Load(),
 	})
 	if err != nil {
 		_ = conn.CloseNow()
 		return nil, err
+	}
+	if ok, _ := reply.(*wire.ResumeOK); ok == nil || !ok.Standing {
+		l.session.room.setStanding(false)
 	}
 	return conn, nil
 }

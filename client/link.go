@@ -148,6 +148,8 @@ func (l *link) read(ctx context.Context) error {
 			continue
 		}
 		switch last := l.lastSeq.Load(); {
+		case f.Seq == 0 && f.Kind == new(wire.Reaction).Kind():
+			l.happened(f.Event)
 		case f.Seq <= last: // seen before the connection broke
 		case f.Seq > last+1:
 			return fmt.Errorf("client: event sequence gap: got %d after %d", f.Seq, last)

@@ -131,6 +131,7 @@ func (p *preferences) record(r wire.Request, room *roster) {
 		for _, id := range r.Tracks {
 			delete(p.subscribed, id)
 		}
+		room.noteUnsubscribed(r.Tracks)
 	case *wire.View:
 		p.videos = cmp.Or(r.Videos, p.videos)
 		for _, v := range r.Views {

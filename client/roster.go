@@ -1,8 +1,6 @@
 package client
 
 import (
-	"context"
-	"log/slog"
 	"slices"
 	"sync"
 
@@ -23,6 +21,9 @@ type roster struct {
 	pass   string
 	fresh  []string      // tracks of others that have come and are not subscribed to yet
 	wake   chan struct{} // something is fresh
+
+	standing     bool // the server subscribes to new tracks, so none is fresh
+	unsubscribed map[string]bool
 }
 
 func newRoster(joined *wire.JoinOK) *roster {
@@ -185,7 +186,7 @@ func (r *roster) changeTrack(participant, track string, f func(t *wire.Track)) {
 
 // welcome notes a new track of somebody else. The lock is held.
 func (r *roster) welcome(participant string, t wire.Track) {
-	if participant == r.self.Participant {
+	if delete(r.unsubscribed, t.ID); participant == r.self.Participant || r.standing {
 		return
 	}
 	r.fresh = append(r.fresh, t.ID)
@@ -201,30 +202,4 @@ func (r *roster) takeFresh() []string {
 	fresh := r.fresh
 	r.fresh = nil
 	return fresh
-}
-
-// subscribeAll subscribes to whatever comes: tracks that come while a request is under way go into the next one.
-func (s *session) subscribeAll(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-s.room.wake:
-		}
-		tracks := s.room.takeFresh()
-		if p := s.room.self.Permissions; p != nil && !p.Subscribe {
-			continue
-		}
-		if !s.cfg.AutoSubscribe {
-			tracks = slices.DeleteFunc(tracks, func(id string) bool {
-				t, _ := s.room.track(id)
-				return t.Kind != wire.KindAudio
-			})
-		}
-		for fresh := range slices.Chunk(tracks, wire.MaxTracks) {
-			if _, err := requestOn[*wire.SubscribeOK](ctx, s, &wire.Subscribe{Tracks: fresh}); err != nil && ctx.Err() == nil {
-				s.log.Warn("client: automatic subscribe failed", slog.Any("error", err), slog.Int("tracks", len(fresh)))
-			}
-		}
-	}
 }

@@ -135,7 +135,7 @@ func openSession(ctx context.Context, client *shared, plan joinPlan) (_ *session
 // join asks for admission. It leaves again, before any media is negotiated, if the meeting is less
 // protected than the configuration demands.
 func (s *session) join(ctx context.Context, plan joinPlan) (*wire.JoinOK, error) {
-	request := wire.Join{Version: wire.Version, Name: s.cfg.Name, Pass: s.cfg.Pass, Rejoin: plan.rejoin, Client: "go/1", Data: s.cfg.Data}
+	request := wire.Join{Version: wire.Version, Name: s.cfg.Name, Pass: s.cfg.Pass, Rejoin: plan.rejoin, Client: "go/1", Data: s.cfg.Data, TransientReactions: true}
 	if s.media.port != nil {
 		request.TransportKey = s.media.port.transportKey
 	}

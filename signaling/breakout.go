@@ -231,6 +231,7 @@ func (b *roomBreakouts) commitMove(sess *Session, breakoutID string, rollback bo
 	r.clearSpeaker(from, sess)
 	r.report(from, sess, &wire.Left{Participant: string(sess.participant), Reason: wire.LeftMoved})
 	sess.announceJoin()
+	sess.media.renewStanding()
 	sess.sendEvent(&wire.Moved{Room: breakoutID, Roster: r.roster(breakoutID)})
 	if speaker := r.speakers[breakoutID]; speaker != "" {
 		sess.sendEvent(&wire.Speaker{Participant: speaker})

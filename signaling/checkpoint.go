@@ -37,6 +37,7 @@ type Checkpoint struct {
 	number  uint64
 	mode    sfu.HandoverMode
 	media   sfu.Handover
+	parts   []plain.Part
 	wiped   *atomic.Bool // shared by the copies of this value
 }
 
@@ -45,6 +46,9 @@ func NewCheckpoint(b []byte) Checkpoint { return Checkpoint{b: b} }
 
 // Expose returns the bytes, for the transfer to another node.
 func (c Checkpoint) Expose() []byte { return c.b }
+
+// Parts divides the bytes of an export, for the replication of changes. Sotto's cluster uses it.
+func (c Checkpoint) Parts() []plain.Part { return c.parts }
 
 // Wipe zeroizes the checkpoint, and lets later exports reuse its memory. Afterwards neither the
 // checkpoint nor the result of Expose may be used. Calling it is optional, and may be repeated.
@@ -112,14 +116,16 @@ type envelope struct {
 	sessions uint32
 	media    []byte // an sfu.Handover; empty if the room has no conference
 	state    []byte // a roomState; empty in an ICE-only checkpoint
+
+	mediaParts, stateParts []plain.Part // for writing
 }
 
 func (e *envelope) code(c *plain.Coder) {
 	plain.Int(c, &e.version)
 	plain.Text(c, &e.room)
 	plain.Int(c, &e.sessions)
-	c.Blob(&e.media)
-	c.Blob(&e.state)
+	c.NestedBlob(&e.media, e.mediaParts)
+	c.NestedBlob(&e.state, e.stateParts)
 }
 
 func readEnvelope(b []byte) (envelope, error) {

@@ -167,7 +167,8 @@ func TestCheckpointIsRedacted(t *testing.T) {
 func TestCheckpointHasEachUnacknowledgedEventOnce(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
 		members := []*client{p.member("Ann", true), p.member("Bob", false), p.member("Cy", false)}
-		reply := members[0].send(&wire.React{Emoji: "👍"})
+		reply := members[0].send(&wire.Hand{})
+		members[0].send(&wire.React{Emoji: "👍"})
 		counts := func() []int {
 			b := p.export(sfu.Copy).Expose()
 			return []int{bytes.Count(b, []byte("👍")), bytes.Count(b, fmt.Appendf(nil, `{"re":%d,`, reply))}

@@ -16,6 +16,7 @@ var roomFields = slices.Concat(
 	guardFields, applicationFields, colleagueFields, chatFields, pollFields, historyFields,
 	resumeFields, rejoinFields, callResumptionFields, callerVideoFields, starterFields, accessFields,
 	mergeFields, ownerFields, encryptionFields, connectorFields, fallbackFields, viewerLinkFields, codecFields,
+	standingFields, reactionFields,
 )
 
 const (

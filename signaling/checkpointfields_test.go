@@ -33,7 +33,9 @@ func rewriteCheckpoint(t *testing.T, e envelope) (fields []string, state []byte)
 		defer r.mu.Unlock()
 		group.Resume(r.encryption.group, &r.encryption, -groupExtension, func(string) bool { return true })
 		var err error
-		state, _, err = writeRoomState(r, 0, time.Now())
+		w := plain.NewWriter(nil)
+		writeRoomState(w, r, time.Now())
+		state, err = w.Bytes(), w.Err()
 		labmust.Succeed(t, err)
 	})
 	return fields, state

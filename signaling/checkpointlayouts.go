@@ -57,6 +57,14 @@ func omitZero[T comparable](l layout[T]) layout[T] {
 	}, l.read}
 }
 
+func omitEmpty[T any](l layout[[]T]) layout[[]T] {
+	return layout[[]T]{func(s fieldSlot, v *[]T) {
+		if len(*v) > 0 {
+			l.write(s, v)
+		}
+	}, l.read}
+}
+
 func acceptAll[T any](parse func(string) T) func(string) (T, error) {
 	return func(text string) (T, error) { return parse(text), nil }
 }

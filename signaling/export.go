@@ -27,7 +27,8 @@ type export struct {
 	number   uint64
 	sessions int
 	state    []byte
-	version  int // of the format
+	parts    []plain.Part // of state
+	version  int          // of the format
 	err      error
 }
 
@@ -132,32 +133,35 @@ func (m *Meeting) takeState() {
 		x.sessions += len(r.broadcast.audience.viewers)
 	}
 	if x.mode != sfu.ICEOnly {
-		x.state, x.version, x.err = writeRoomState(r, m.lastSize, time.Now())
+		w := plain.NewWriter(bufpool.Get(m.lastSize + m.lastSize/8))
+		w.TrackParts()
+		x.version = writeRoomState(w, r, time.Now())
+		x.state, x.parts, x.err = w.Bytes(), w.Parts(), w.Err()
 		m.lastSize = len(x.state)
 	}
 }
 
 func (m *Meeting) assembleCheckpoint(x *export, media sfu.Handover) (Checkpoint, error) {
-	e := envelope{version: x.version, room: m.room.id, sessions: uint32(x.sessions), media: media.Expose(), state: x.state}
+	e := envelope{version: x.version, room: m.room.id, sessions: uint32(x.sessions), media: media.Expose(), state: x.state, mediaParts: media.Parts(), stateParts: x.parts}
 	w := plain.NewWriter(bufpool.Get(len(e.room) + len(e.media) + len(e.state) + 32))
+	w.TrackParts()
 	if e.code(w); len(w.Bytes()) > MaxCheckpointBytes {
 		return Checkpoint{}, fmt.Errorf("%d bytes exceed the limit of %d", len(w.Bytes()), MaxCheckpointBytes)
 	}
-	return Checkpoint{b: w.Bytes(), meeting: m, number: x.number, mode: x.mode, media: media, wiped: new(atomic.Bool)}, w.Err()
+	return Checkpoint{b: w.Bytes(), meeting: m, number: x.number, mode: x.mode, media: media, parts: w.Parts(), wiped: new(atomic.Bool)}, w.Err()
 }
 
 // writeRoomState encodes a room. The room's lock is held.
-func writeRoomState(r *room, sizeHint int, now time.Time) (state []byte, version int, _ error) {
+func writeRoomState(w *plain.Coder, r *room, now time.Time) (version int) {
 	r.lobby.decisions.Expire(now)
 	st, size := captureRoom(r, queuedBytes+wire.MaxFrameBytes)
 	if size > maxStateBytes/2 {
 		st, _ = captureRoom(r, maxStateBytes/2/len(r.seated))
 	}
-	w := plain.NewWriter(bufpool.Get(sizeHint + sizeHint/8))
 	version = st.chooseVersion()
 	st.code(w, version, now)
 	recycleSessionList(st.sessions)
-	return w.Bytes(), version, w.Err()
+	return version
 }
 
 // captureRoom returns the state of a room with at most logBytes of events and as much of replies

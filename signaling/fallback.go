@@ -145,7 +145,7 @@ func (f *roomFallback) retrySubscriptions(subscriber *Session) {
 	tracks := f.deferred[subscriber]
 	delete(f.deferred, subscriber)
 	f.room.mu.Unlock()
-	_, _ = subscriber.media.subscribe(ctx, &wire.Subscribe{Tracks: tracks}) // it logs a fault, and skips tracks that have ended
+	_, _ = subscriber.media.subscribeTracks(ctx, tracks) // it logs a fault, and skips tracks that have ended
 	f.room.output.requestCheckpoint()
 }
 

@@ -161,9 +161,12 @@ func (c *client) drain() {
 				c.replies[f.Re] = f.Reply
 				continue
 			}
-			if _, ok := f.Event.(*wire.WhiteboardChanged); ok && f.Seq == 0 {
-				c.events = append(c.events, f.Event)
-				continue
+			switch f.Event.(type) {
+			case *wire.WhiteboardChanged, *wire.Reaction:
+				if f.Seq == 0 {
+					c.events = append(c.events, f.Event)
+					continue
+				}
 			}
 			if f.Seq != c.seq+1 {
 				c.w.t.Fatalf("event %d follows %d: %s", f.Seq, c.seq, text)

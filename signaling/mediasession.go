@@ -1,6 +1,7 @@
 package signaling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,7 @@ type mediaSession struct {
 	answered bool
 	stream   *Stream // of a WHIP publisher
 	video    callerVideo
+	standing standingSubscription
 }
 
 // codecs are what may be asked for, by the kind of media; the first is the default.
@@ -124,6 +126,7 @@ func (m *mediaSession) publish(ctx context.Context, r *wire.Publish) (wire.Reply
 		m.addTrack(t)
 		m.session.report(&wire.TrackAdded{Participant: string(m.session.participant), Track: *t})
 	}
+	m.announceTracks(tracks)
 	return ok, nil
 }
 
@@ -180,6 +183,20 @@ func (m *mediaSession) checkOwner(id string) *wire.Error {
 }
 
 func (m *mediaSession) subscribe(ctx context.Context, r *wire.Subscribe) (wire.Reply, *wire.Error) {
+	ok, refusal := m.subscribeTracks(ctx, r.Tracks)
+	if refusal == nil && r.Standing != nil {
+		refusal = m.setStanding(ctx, r.Standing)
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	m.room.mu.Lock()
+	defer m.room.mu.Unlock()
+	ok.Standing = m.standing.terms.isActive()
+	return ok, nil
+}
+
+func (m *mediaSession) subscribeTracks(ctx context.Context, tracks []string) (*wire.SubscribeOK, *wire.Error) {
 	endpoint, refusal := m.activeEndpoint()
 	if refusal != nil {
 		return nil, refusal
@@ -187,7 +204,7 @@ func (m *mediaSession) subscribe(ctx context.Context, r *wire.Subscribe) (wire.R
 	ok := &wire.SubscribeOK{}
 	var ids []sfu.TrackID
 	m.room.mu.Lock()
-	for _, id := range r.Tracks {
+	for _, id := range tracks {
 		switch owner, _ := m.room.track(id); {
 		case owner == nil, owner.breakoutID != m.session.breakoutID:
 			ok.Missing = append(ok.Missing, id)
@@ -217,7 +234,7 @@ func (m *mediaSession) subscribe(ctx context.Context, r *wire.Subscribe) (wire.R
 }
 
 // subscribeEach is for when a track ended between the roster and the conference: the others must not suffer.
-func (m *mediaSession) subscribeEach(ctx context.Context, endpoint Endpoint, ids []sfu.TrackID, ok *wire.SubscribeOK) (wire.Reply, *wire.Error) {
+func (m *mediaSession) subscribeEach(ctx context.Context, endpoint Endpoint, ids []sfu.TrackID, ok *wire.SubscribeOK) (*wire.SubscribeOK, *wire.Error) {
 	for _, id := range ids {
 		err := endpoint.Subscribe(ctx, []sfu.TrackID{id})
 		var e *wire.Error
@@ -234,7 +251,7 @@ func (m *mediaSession) subscribeEach(ctx context.Context, endpoint Endpoint, ids
 
 func (m *mediaSession) unsubscribe(ctx context.Context, r *wire.Unsubscribe) (wire.Reply, *wire.Error) {
 	endpoint, refusal := m.activeEndpoint()
-	if refusal != nil {
+	if refusal = cmp.Or(refusal, m.applyStanding(ctx)); refusal != nil {
 		return nil, refusal
 	}
 	m.room.encryption.fallback.cancelSubscriptions(m.session, r.Tracks)
@@ -246,13 +263,13 @@ func (m *mediaSession) unsubscribe(ctx context.Context, r *wire.Unsubscribe) (wi
 
 func (m *mediaSession) view(ctx context.Context, r *wire.View) (wire.Reply, *wire.Error) {
 	endpoint, refusal := m.activeEndpoint()
-	if refusal != nil {
+	if refusal = cmp.Or(refusal, m.applyStanding(ctx)); refusal != nil {
 		return nil, refusal
 	}
 	views := make([]sfu.View, 0, len(r.Views))
 	for i, v := range r.Views {
-		if v.Width < 0 || v.Height < 0 || v.Width > wire.MaxPixels || v.Height > wire.MaxPixels {
-			return nil, refuse(wire.BadRequest, fmt.Sprintf("field views[%d]: %d x %d is not a valid video size", i, v.Width, v.Height), "")
+		if refusal := checkVideoSize(fmt.Sprintf("views[%d]", i), v.Width, v.Height); refusal != nil {
+			return nil, refusal
 		}
 		views = append(views, sfu.View{Track: sfu.TrackID(v.Track), Width: v.Width, Height: v.Height, Pinned: v.Pinned})
 	}
@@ -268,6 +285,13 @@ func (m *mediaSession) view(ctx context.Context, r *wire.View) (wire.Reply, *wir
 		}
 	}
 	return &wire.ViewOK{}, nil
+}
+
+func checkVideoSize(field string, width, height int) *wire.Error {
+	if width < 0 || height < 0 || width > wire.MaxPixels || height > wire.MaxPixels {
+		return refuse(wire.BadRequest, fmt.Sprintf("field %s: %d x %d is not a valid video size", field, width, height), "")
+	}
+	return nil
 }
 
 func (m *mediaSession) answer(ctx context.Context, r *wire.Answer) (wire.Reply, *wire.Error) {

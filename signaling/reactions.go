@@ -28,18 +28,49 @@ func (rr *roomReactions) setHand(sess *Session, q *wire.Hand) (wire.Reply, *wire
 	return &wire.HandOK{}, nil
 }
 
-func (rr *roomReactions) sendEmoji(sess *Session, q *wire.React) (wire.Reply, *wire.Error) {
-	if !text.Emoji(q.Emoji) {
-		return nil, refuse(wire.BadRequest, "field emoji: want exactly one emoji", "")
+// handleRequest needs no operation and no checkpoint: a reaction is no state. After a lost connection it may be
+// sent twice.
+func (rr *roomReactions) handleRequest(sess *Session, q *wire.React) wire.Reply {
+	refusal := permitRequest(sess.principal.application, q)
+	if refusal == nil {
+		refusal = rr.sendEmoji(sess, q.Emoji)
+	}
+	if refusal != nil {
+		return &wire.Failure{Error: *refusal}
+	}
+	return &wire.ReactOK{}
+}
+
+func (rr *roomReactions) sendEmoji(sess *Session, emoji string) *wire.Error {
+	if !text.Emoji(emoji) {
+		return refuse(wire.BadRequest, "field emoji: want exactly one emoji", "")
 	}
 	if refusal := sess.limitRoomEvents(); refusal != nil {
-		return nil, refusal
+		return refusal
 	}
-	rr.room.mu.Lock()
-	defer rr.room.mu.Unlock()
-	if refusal := rr.room.chat.checkSender(sess); refusal != nil {
-		return nil, refusal
+	r := rr.room
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if refusal := r.chat.checkSender(sess); refusal != nil {
+		return refusal
 	}
-	sess.report(&wire.Reaction{Participant: string(sess.participant), Emoji: q.Emoji})
-	return &wire.ReactOK{}, nil
+	body, ok := r.encode(&wire.Reaction{Participant: string(sess.participant), Emoji: emoji})
+	if !ok || sess.ended || r.departed.Load() {
+		return nil
+	}
+	now := r.scheduleReport()
+	for _, m := range r.seated {
+		switch {
+		case m.breakoutID != sess.breakoutID:
+		case !m.transientReactions:
+			m.enqueueEvent(body, now)
+		case m.link != nil:
+			m.link.offerEvent(body, now)
+		}
+	}
+	return nil
+}
+
+var reactionFields = []checkpointField{
+	declareSessionField("transientReactions/", asFlag, func(s *Session) *bool { return &s.transientReactions }),
 }

@@ -194,3 +194,26 @@ func TestRoles(t *testing.T) {
 		t.Errorf("back as %s", again.join.Role)
 	}
 }
+
+func TestReactionsNeedNoCheckpoint(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, p *nodePair) {
+		var clients []*client
+		for _, name := range []string{"Ann", "Bob"} {
+			c := p.connect()
+			c.join = must[*wire.JoinOK](c, &wire.Join{Version: 1, Token: p.joinToken(false), Name: name, TransientReactions: true})
+			clients = append(clients, c)
+		}
+		m := p.failOver(p.replicate())
+		for _, c := range clients {
+			c.follow()
+		}
+		m.Hold()
+		p.replicate()
+		isSignalled(m.Pending())
+		must[*wire.ReactOK](clients[0], &wire.React{Emoji: "🎉"})
+		advanceClock(time.Second)
+		if see[*wire.Reaction](clients[1]); isSignalled(m.Pending()) {
+			t.Error("a reaction asked for a checkpoint")
+		}
+	})
+}

@@ -44,6 +44,10 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 		l.replyNow(f.ID, &wire.PingOK{ResumeSpreadMs: computeResumeSpread(l.svc.Stats().Sessions)})
 		return
 	}
+	if react, ok := f.Request.(*wire.React); ok {
+		l.replyNow(f.ID, sess.room.reactions.handleRequest(sess, react))
+		return
+	}
 	ctx, endOperation, refusal := sess.room.beginOperation(context.Background())
 	if refusal != nil {
 		return // the connection is about to be closed, and the client sends the request to the new owner
@@ -143,8 +147,6 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 		return sess.stopRecording(ctx)
 	case *wire.Hand:
 		return room.reactions.setHand(sess, r)
-	case *wire.React:
-		return room.reactions.sendEmoji(sess, r)
 	case *wire.Rename:
 		return sess.rename(r)
 	case *wire.Chat:

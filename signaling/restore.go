@@ -183,6 +183,7 @@ func (x *restoration) resume(now time.Time) {
 			}
 			w.start(sess)
 		}
+		sess.media.startStanding()
 	}
 	r.lobby.awaitDetached()
 	r.admission.access.startTimer()

@@ -159,15 +159,20 @@ func (r *room) report(breakoutID string, but *Session, e wire.Event) {
 	if !ok {
 		return
 	}
-	now := len(r.seated) <= crowd
+	now := r.scheduleReport()
 	for _, m := range r.seated {
 		if m != but && m.breakoutID == breakoutID {
 			m.enqueueEvent(body, now)
 		}
 	}
-	if !now && r.lingers == nil {
+}
+
+// scheduleReport reports whether a roster event is sent at once, and otherwise has it sent later. The lock is held.
+func (r *room) scheduleReport() (now bool) {
+	if now = len(r.seated) <= crowd; !now && r.lingers == nil {
 		r.lingers = time.AfterFunc(scaleReportDelay(len(r.seated)), r.stir)
 	}
+	return now
 }
 
 // stir has the reports sent.

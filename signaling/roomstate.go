@@ -165,6 +165,8 @@ func (st *roomState) code(c *plain.Coder, version int, now time.Time) {
 }
 
 func (s *sessionState) code(c *plain.Coder, now time.Time) {
+	c.BeginOwned(plain.Owner{Kind: 's', ID: s.id})
+	defer c.EndOwned()
 	plain.Text(c, &s.id)
 	plain.Text(c, &s.participant)
 	plain.Text(c, &s.name)

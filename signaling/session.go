@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -19,24 +20,28 @@ import (
 // client asks for their reply when it comes back.
 const requestTimeout = 10 * time.Second
 
+// costlyJoinSize is the size of a meeting from which collecting the garbage of joins would take a third of their CPU time.
+const costlyJoinSize = 64
+
 // Session is one participant's signaling session, from join to leave, across any number of
 // connections. It owns the identity, the event log and the reply cache; media belongs to its
 // mediaSession, and everything shared between participants to the room.
 type Session struct {
-	svc              *Service
-	room             *room
-	id               string
-	participant      sfu.ParticipantID
-	client           string
-	resume           [sha256.Size]byte // hash of the resume token
-	direct           bool              // has no signaling connection: the client made the offer
-	broadcast        *audience         // set if this is the roster entry of a broadcast
-	since            time.Time
-	limiter          *rate.Limiter
-	roomEventLimiter *rate.Limiter
-	turn             chan struct{} // semaphore: one request at a time, across connections
-	gone             chan struct{} // closed when the session has released all resources
-	media            mediaSession
+	svc                *Service
+	room               *room
+	id                 string
+	participant        sfu.ParticipantID
+	client             string
+	resume             [sha256.Size]byte // hash of the resume token
+	transientReactions bool              // the client has declared them
+	direct             bool              // has no signaling connection: the client made the offer
+	broadcast          *audience         // set if this is the roster entry of a broadcast
+	since              time.Time
+	limiter            *rate.Limiter
+	roomEventLimiter   *rate.Limiter
+	turn               chan struct{} // semaphore: one request at a time, across connections
+	gone               chan struct{} // closed when the session has released all resources
+	media              mediaSession
 
 	// Guarded by the room's lock.
 	principal  Principal
@@ -137,6 +142,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 		return refusal
 	}
 	sess := newSession(room, p, name, r.Client, l.remote)
+	sess.transientReactions = r.TransientReactions
 	terms.secret = s.cfg.issueResumeToken(sess.id, terms.bound)
 	sess.resume, sess.media.dataAllowed = sha256.Sum256([]byte(terms.secret)), terms.data
 	terms.e2ee = r.E2EE == wire.E2EEVersion
@@ -301,6 +307,9 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	if sess.ended || r.departed.Load() {
 		return false
 	}
+	if len(r.seated) >= costlyJoinSize {
+		gcdefer.Relax()
+	}
 	r.lobby.decisions.RemoveHolder(sess.principal.Person())
 	sess.media.endpoint, sess.seated, sess.link = endpoint, true, l
 	ok := &wire.JoinOK{
@@ -344,6 +353,7 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	early, _ := sess.events.after(0) // the first offer may have been quicker
 	l.replay(early)
 	r.report(sess.breakoutID, sess, &wire.Joined{Participant: sess.describe(), Resumed: sess.principal.resumption.replacing})
+	sess.media.announceTracks(sess.media.tracks)
 	if who := r.speakers[sess.breakoutID]; who != "" {
 		sess.sendEvent(&wire.Speaker{Participant: who})
 	}
@@ -381,7 +391,7 @@ func (sess *Session) takeOver(l *Link, reqID, lastSeq int64) (old *Link, missed 
 		sess.absence++
 	}
 	l.attach(r)
-	l.reply(reqID, &wire.ResumeOK{Session: sess.id, Seq: sess.events.last})
+	l.reply(reqID, &wire.ResumeOK{Session: sess.id, Seq: sess.events.last, Standing: sess.media.standing.terms.isActive()})
 	l.replay(frames)
 	if shownAbsent {
 		sess.report(&wire.Updated{Participant: sess.describe()})
@@ -458,6 +468,7 @@ func (sess *Session) report(e wire.Event) { sess.room.report(sess.breakoutID, ni
 // announceJoin sends the joined event to the other participants. The room's lock is held.
 func (sess *Session) announceJoin() {
 	sess.room.report(sess.breakoutID, sess, &wire.Joined{Participant: sess.describe()})
+	sess.media.announceTracks(sess.media.tracks)
 }
 
 // emit is sendEvent for callers that do not hold the room's lock.

@@ -34,7 +34,7 @@ type optionalFeatures interface {
 
 // roomWhiteboards handles the whiteboard requests of one room. The room's lock guards its state.
 //
-// Checkpoints have no deltas, so they include neither this state nor its events and replies. After a
+// Whiteboards are large, so checkpoints include neither this state nor its events and replies. After a
 // takeover, clients write their copies again (docs/reference/whiteboard.md).
 type roomWhiteboards struct {
 	room        *room
@@ -199,7 +199,7 @@ func (w *roomWhiteboards) relayEvent(sender *Session, event wire.Event, wantsEnt
 	for sess, subscriber := range w.subscribers {
 		isReader := !sess.ended && sess.link != nil && sess.breakoutID == sender.breakoutID && sess.principal.mayReadChat()
 		if ok && isReader && sess != sender && subscriber.wantsEntries == wantsEntries {
-			sess.link.offerEvent(body)
+			sess.link.offerEvent(body, true)
 		}
 	}
 }
@@ -226,11 +226,14 @@ func (w *roomWhiteboards) deleteLog(breakoutID string) {
 }
 
 // offerEvent sends an unnumbered event, unless the client lags: it must not cost the connection.
-func (l *Link) offerEvent(event wire.Body) {
+// now is as for pushEvent.
+func (l *Link) offerEvent(event wire.Body, now bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.out)+len(l.held.frames) < l.most/4 && l.bytes+l.held.bytes < l.mostSize/4 {
 		l.queue(queuedFrame{event: event, stateless: true})
+	}
+	if now {
 		l.signal()
 	}
 }

@@ -60,6 +60,8 @@ type ResumeOK struct {
 	Session string `json:"session"`
 	// The seq of the latest event. The client has caught up once it has received this event.
 	Seq int64 `json:"seq"`
+	// As in subscribe.ok. A takeover by an older server ends a standing subscription.
+	Standing bool `json:"standing,omitempty"`
 }
 
 // PublishOK returns the ids of the new tracks.
@@ -82,6 +84,8 @@ type UnpublishOK struct{}
 type SubscribeOK struct {
 	// Requested tracks that are not in the room. All other requested tracks are subscribed.
 	Missing []string `json:"missing"`
+	// The session has a standing subscription. A server that does not support them never sets it.
+	Standing bool `json:"standing,omitempty"`
 }
 
 // UnsubscribeOK confirms the request.

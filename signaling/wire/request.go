@@ -38,6 +38,8 @@ type Join struct {
 	// A random secret of a SIP gateway, of at least 22 characters. Telephones that join a meeting with
 	// the same one share an ICE, DTLS and SRTP association. Ignored for other participants.
 	TransportKey string `json:"transportKey,omitempty" limit:"64 bytes"`
+	// The client accepts reaction events with seq 0, which are not repeated after a resume.
+	TransientReactions bool `json:"transientReactions,omitempty"`
 }
 
 // Resume continues a session on a new connection, within resumeWindowMs of the disconnect. If the
@@ -86,6 +88,23 @@ type Unpublish struct {
 type Subscribe struct {
 	// Track ids.
 	Tracks []string `json:"tracks" limit:"64 items"`
+	// Replaces the standing subscription. Omitted, it is unchanged.
+	Standing *Standing `json:"standing,omitempty"`
+}
+
+// Standing subscribes to all present and future tracks of some kinds, in whichever breakout room the client
+// is. Without a kind, it adds no further tracks.
+type Standing struct {
+	Audio bool `json:"audio,omitempty"`
+	Video bool `json:"video,omitempty"`
+	// The view that each video track gets as it is subscribed. A later view request changes it.
+	View *DefaultView `json:"view,omitempty"`
+}
+
+// DefaultView is the size at which a video track is rendered, as in TrackView.
+type DefaultView struct {
+	Width  int `json:"width"`
+	Height int `json:"height"`
 }
 
 // Unsubscribe ends subscriptions. Unknown tracks are ignored.

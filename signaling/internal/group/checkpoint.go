@@ -35,6 +35,8 @@ func codeCause(c *plain.Coder, e *wire.FallbackCause) {
 }
 
 func (m *member) code(c *plain.Coder, now time.Time) {
+	c.BeginOwned(plain.Owner{Kind: 'm', ID: m.id})
+	defer c.EndOwned()
 	plain.Text(c, &m.id)
 	coding.LongText(c, &m.keyPackage)
 	c.Bool(&m.hasLeaf)

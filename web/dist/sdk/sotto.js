@@ -213,35 +213,35 @@ function b(e, t) {
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function re(e) {
+function x(e) {
 	return y(b(e.length, 2), e);
 }
-function x(e, t) {
+function S(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function S(e) {
+function C(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function C(e) {
+function w(e) {
 	try {
 		let t = atob(e.replaceAll("-", "+").replaceAll("_", "/")), n = new Uint8Array(t.length);
 		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
 		return n;
 	} catch {
-		throw w();
+		throw T();
 	}
 }
-function ie(e) {
+function re(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function ae(e) {
+async function ie(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var w = () => new l("sealed", "malformed message"), T = class {
+var T = () => new l("sealed", "malformed message"), E = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -251,28 +251,28 @@ var w = () => new l("sealed", "malformed message"), T = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw w();
+		if (e > this.left) throw T();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw w();
+		if (!Number.isSafeInteger(t)) throw T();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw w();
+		if (this.left > 0) throw T();
 	}
-}, oe = [
+}, ae = [
 	"session",
 	"outbox",
 	"cache",
 	"callChats"
-], se = (e) => e === "trust" || e === "lock" || e === "outbox", ce = (e) => `encrypted ${e}`;
-async function le(e, t, n) {
-	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: S(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
+], oe = (e) => e === "trust" || e === "lock" || e === "outbox", se = (e) => `encrypted ${e}`;
+async function ce(e, t, n) {
+	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: C(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]), o = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
@@ -287,64 +287,64 @@ async function le(e, t, n) {
 		}, a, v(i))
 	};
 }
-async function ue(e, { iv: t, data: n, keys: r }, i) {
+async function le(e, { iv: t, data: n, keys: r }, i) {
 	if (!i) return;
 	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
 		name: "AES-GCM",
 		iv: t,
 		additionalData: v(e)
 	}, i, n));
-	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? C(t.$bytes) : t);
+	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? w(t.$bytes) : t);
 }
-function de(e, t) {
-	let n = async (e) => oe.includes(e) ? t?.() : void 0;
+function ue(e, t) {
+	let n = async (e) => ae.includes(e) ? t?.() : void 0;
 	async function r(t) {
 		let r = await n(t), i = await e.get(t);
-		if (se(t) && !r) return i;
-		i !== void 0 && await e.move(t, ce(t), await le(t, i, r)).catch(() => void 0);
-		let a = await e.get(ce(t));
-		return a ? ue(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
+		if (oe(t) && !r) return i;
+		i !== void 0 && await e.move(t, se(t), await ce(t, i, r)).catch(() => void 0);
+		let a = await e.get(se(t));
+		return a ? le(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
 	}
 	return {
 		get: (e) => r(e),
 		put: async (t, r) => {
 			let i = await n(t);
-			return se(t) && !i ? e.write(t, r, [ce(t)]) : e.write(ce(t), await le(t, r, i), [t]);
+			return oe(t) && !i ? e.write(t, r, [se(t)]) : e.write(se(t), await ce(t, r, i), [t]);
 		},
-		delete: (t) => e.write(t, void 0, [t, ce(t)])
+		delete: (t) => e.write(t, void 0, [t, se(t)])
 	};
 }
 // src/lib/account/vault.ts
-var fe = "account", pe = 1e4;
-async function me(e = "sotto", t) {
+var de = "account", fe = 1e4;
+async function pe(e = "sotto", t) {
 	try {
-		return ve(de(_e(await he(e)), t));
+		return _e(ue(ge(await me(e)), t));
 	} catch {
-		return ye();
+		return ve();
 	}
 }
-function he(e) {
+function me(e) {
 	let t = indexedDB.open(e, 1);
-	return t.onupgradeneeded = () => t.result.createObjectStore(fe), ge(t);
+	return t.onupgradeneeded = () => t.result.createObjectStore(de), he(t);
 }
-function ge(e) {
+function he(e) {
 	return new Promise((t, n) => {
-		setTimeout(n, pe, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
+		setTimeout(n, fe, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
-function _e(e) {
+function ge(e) {
 	let t = Promise.resolve(e), n = 0, r = (r) => {
 		if (Date.now() < n) return Promise.reject(new l("browser_storage", "timeout"));
 		let i = t;
-		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => he(e.name))), t.then(r))).catch((e) => {
-			throw e === "timeout" && (n = Date.now() + 3 * pe), new l("browser_storage", String(e));
+		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => me(e.name))), t.then(r))).catch((e) => {
+			throw e === "timeout" && (n = Date.now() + 3 * fe), new l("browser_storage", String(e));
 		});
 	}, i = (e) => r((t) => new Promise((n, r) => {
-		let i = t.transaction(fe, "readwrite", { durability: "strict" });
-		e(i.objectStore(fe)), setTimeout(r, pe, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+		let i = t.transaction(de, "readwrite", { durability: "strict" });
+		e(i.objectStore(de)), setTimeout(r, fe, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
 	}));
 	return {
-		get: (e) => r((t) => ge(t.transaction(fe).objectStore(fe).get(e))),
+		get: (e) => r((t) => he(t.transaction(de).objectStore(de).get(e))),
 		write: (e, t, n) => i((r) => {
 			t !== void 0 && r.put(t, e);
 			for (let e of n) r.delete(e);
@@ -357,8 +357,8 @@ function _e(e) {
 		})
 	};
 }
-function ve(e) {
-	let t = ye();
+function _e(e) {
+	let t = ve();
 	return {
 		get: async (n) => await t.get(n) ?? e.get(n),
 		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
@@ -367,7 +367,7 @@ function ve(e) {
 		}
 	};
 }
-function ye() {
+function ve() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -380,7 +380,7 @@ function ye() {
 	};
 }
 // src/lib/storage.ts
-function be(e) {
+function ye(e) {
 	try {
 		return e();
 	} catch {
@@ -389,42 +389,42 @@ function be(e) {
 }
 Promise.resolve();
 // src/lib/meeting/look.ts
-var xe = {
+var be = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
-}, Se = "sotto.";
-function Ce(e) {
-	return be(() => localStorage.getItem(Se + e)) ?? null;
+}, xe = "sotto.";
+function Se(e) {
+	return ye(() => localStorage.getItem(xe + e)) ?? null;
 }
-function we(e, t) {
-	be(() => t === "" ? localStorage.removeItem(Se + e) : localStorage.setItem(Se + e, t));
+function Ce(e, t) {
+	ye(() => t === "" ? localStorage.removeItem(xe + e) : localStorage.setItem(xe + e, t));
 }
-function Te(e) {
-	return be(() => sessionStorage.getItem(Se + e)) ?? "";
+function we(e) {
+	return ye(() => sessionStorage.getItem(xe + e)) ?? "";
 }
-var Ee = /* @__PURE__ */ new Map();
-function De(e) {
-	return Ee.get(e) ?? Ce(e) ?? "";
+var Te = /* @__PURE__ */ new Map();
+function Ee(e) {
+	return Te.get(e) ?? Se(e) ?? "";
 }
-function Oe(e, t) {
-	we(e, t), (Ce(e) ?? "") === t ? Ee.delete(e) : Ee.set(e, t);
+function De(e, t) {
+	Ce(e, t), (Se(e) ?? "") === t ? Te.delete(e) : Te.set(e, t);
 }
 // src/lib/meeting/entry.ts
-function ke(e) {
+function Oe(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
 // src/lib/trace.ts
-var Ae = 400, je = [];
-function E(e, t) {
-	je.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), je.length > Ae && je.splice(0, je.length - Ae);
+var ke = 400, Ae = [];
+function D(e, t) {
+	Ae.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Ae.length > ke && Ae.splice(0, Ae.length - ke);
 }
 // src/lib/meeting/interruption.ts
-var Me = 3e3, Ne = 1e3;
-function Pe(e, t, n) {
+var je = 3e3, Me = 1e3;
+function Ne(e, t, n) {
 	let [r, i] = [-Infinity, Infinity], a, o = () => {
-		clearTimeout(a), document.hidden ? i = Date.now() : r > i - Me && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), Ne));
+		clearTimeout(a), document.hidden ? i = Date.now() : r > i - je && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), Me));
 	};
 	return e.onmute = e.onunmute = () => {
 		r = e.muted ? Date.now() : -Infinity, t();
@@ -433,12 +433,12 @@ function Pe(e, t, n) {
 	};
 }
 // src/lib/meeting/media.ts
-var Fe = class extends Error {
+var Pe = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, Ie = /* @__PURE__ */ new WeakSet(), Le = class {
+}, Fe = /* @__PURE__ */ new WeakSet(), Ie = class {
 	unwatch = /* @__PURE__ */ new Map();
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
@@ -463,18 +463,18 @@ var Fe = class extends Error {
 		return this.opened.get("camera")?.device.getSettings().facingMode === "environment";
 	}
 	async findOtherCamera() {
-		let e = (await Ge()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
+		let e = (await We()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
 		return r && r !== e[t] ? r.deviceId : "";
 	}
 	async open(e, t = !1) {
 		let n = this.begin(e), { device: r, problem: i } = await this.acquireDevice(e, t, n);
-		e === "camera" && await Ke(r);
+		e === "camera" && await Ge(r);
 		let a = await this.applyEffects(e, r, n);
-		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && Ie.has(r) && this.unwatch.set(e, Pe(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
+		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && Fe.has(r) && this.unwatch.set(e, Ne(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
 	}
 	async openScreen() {
 		let e = this.begin("screen"), t = await this.acquireScreen(), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new Fe("missing", "screen");
+		if (!n) throw new Pe("missing", "screen");
 		n.contentHint ||= "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -485,7 +485,7 @@ var Fe = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && Re(t);
+		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && Le(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -496,7 +496,7 @@ var Fe = class extends Error {
 		for (let e of [...this.opened.keys()]) this.close(e);
 	}
 	acquireScreen() {
-		return Ve(() => navigator.mediaDevices.getDisplayMedia({
+		return Be(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
@@ -506,7 +506,7 @@ var Fe = class extends Error {
 	}
 	async applyEffects(e, t, n) {
 		let { effects: r } = this;
-		return e === "camera" && r && ze() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
+		return e === "camera" && r && Re() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
 			track: t,
 			device: t,
 			...e === "microphone" && await r?.processMicrophone(t, n)
@@ -514,11 +514,11 @@ var Fe = class extends Error {
 	}
 	async acquireDevice(e, t, n) {
 		let r = this.device(e);
-		(t && r === De(e) || this.isInterrupted(e)) && this.close(e);
+		(t && r === Ee(e) || this.isInterrupted(e)) && this.close(e);
 		let i;
 		for (let t of /* @__PURE__ */ new Set([
-			De(e),
-			r || De(e),
+			Ee(e),
+			r || Ee(e),
 			""
 		])) try {
 			return {
@@ -526,17 +526,17 @@ var Fe = class extends Error {
 				problem: i?.problem ?? ""
 			};
 		} catch (e) {
-			if (!(e instanceof Fe) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
+			if (!(e instanceof Pe) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
 			i?.problem !== "busy" && (i = e);
 		}
 		throw i;
 	}
 	async requestOrSwapDevice(e, t, n) {
 		try {
-			return await Be(e, t);
+			return await ze(e, t);
 		} catch (r) {
-			if (!(r instanceof Fe) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
-			return this.close(e), Be(e, t);
+			if (!(r instanceof Pe) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
+			return this.close(e), ze(e, t);
 		}
 	}
 	begin(e) {
@@ -544,10 +544,10 @@ var Fe = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return Re(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return Le(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
-		E("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+		D("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
 			this.opened.get(e) === t && (this.close(e), this.opening.has(e) || this.ended(e));
 		};
 	}
@@ -566,17 +566,17 @@ var Fe = class extends Error {
 		try {
 			return await Promise.race([i, a]);
 		} catch (t) {
-			throw e.stop(), new Fe("blur", t);
+			throw e.stop(), new Pe("blur", t);
 		}
 	}
 };
-function Re({ track: e, device: t, stop: n }) {
+function Le({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function ze() {
-	return De("blur") === "on";
+function Re() {
+	return Ee("blur") === "on";
 }
-async function Be(e, t) {
+async function ze(e, t) {
 	let n = t ? { deviceId: { exact: t } } : {}, r = e === "microphone" ? { audio: {
 		...n,
 		echoCancellation: !0,
@@ -587,26 +587,26 @@ async function Be(e, t) {
 		width: { ideal: 1280 },
 		height: { ideal: 720 },
 		frameRate: { ideal: 30 }
-	} }, [i] = (await Ve(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
-	if (!i) throw new Fe("missing", e);
-	return Ie.add(i), i;
+	} }, [i] = (await Be(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
+	if (!i) throw new Pe("missing", e);
+	return Fe.add(i), i;
 }
-async function Ve(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new Fe("insecure", "no secure context");
+async function Be(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new Pe("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e?.name ?? "";
-		throw E("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Fe("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Fe("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Fe("missing", e) : new Fe("busy", e);
+		throw D("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Pe("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Pe("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Pe("missing", e) : new Pe("busy", e);
 	}
 }
-function He() {
+function Ve() {
 	return "userAgentData" in navigator || /Chrom/.test(navigator.userAgent) ? "chromium" : /Firefox/.test(navigator.userAgent) ? "firefox" : "safari";
 }
-function Ue() {
+function He() {
 	return "setSinkId" in HTMLMediaElement.prototype;
 }
-async function We() {
+async function Ue() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -616,16 +616,16 @@ async function We() {
 		videoinput: e.camera,
 		audiooutput: e.speaker
 	};
-	for (let e of await Ge()) t[e.kind].push({
+	for (let e of await We()) t[e.kind].push({
 		id: e.deviceId,
 		label: e.label
 	});
 	return e;
 }
-async function Ge() {
+async function We() {
 	return (await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? []).filter((e) => e.deviceId);
 }
-async function Ke(e) {
+async function Ge(e) {
 	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
 	if (r !== "crop-and-scale" || n > t) return;
 	let { width: i, height: a } = e.getCapabilities();
@@ -635,10 +635,10 @@ async function Ke(e) {
 		width: { ideal: 720 },
 		height: { ideal: 1280 }
 	};
-	await e.applyConstraints(o).catch((e) => E("camera stays cropped", String(e)));
+	await e.applyConstraints(o).catch((e) => D("camera stays cropped", String(e)));
 }
 // src/lib/meeting/permissions.ts
-var qe = {
+var Ke = {
 	publish: [
 		"microphone",
 		"camera",
@@ -650,11 +650,11 @@ var qe = {
 	readChat: !0,
 	data: !0
 };
-function Je(e) {
+function qe(e) {
 	try {
 		let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
 		if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
-		let o = a ?? qe;
+		let o = a ?? Ke;
 		return {
 			room: r,
 			name: typeof i == "string" ? i : "",
@@ -668,13 +668,13 @@ function Je(e) {
 		return null;
 	}
 }
-function Ye({ application: e }, t) {
+function Je({ application: e }, t) {
 	if (!e) return !0;
 	let { permissions: n } = e;
 	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
 }
 // src/lib/meeting/screencodec.ts
-var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.hardwareConcurrency >= Xe, $e = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), et = 5e3, tt = class {
+var Ye = 4, Xe = () => we("av1Test") === "passed", Ze = () => Xe() && navigator.hardwareConcurrency >= Ye, Qe = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), $e = 5e3, et = class {
 	store;
 	media;
 	failed;
@@ -692,7 +692,7 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 	chains = /* @__PURE__ */ new Map();
 	constructor(e, t, n) {
 		this.store = e, this.media = t, this.codec = n.codec, this.scalability = n.scalability, this.failed = n.failed, this.fellBack = n.fellBack, this.refused = n.refused, t.onInterruption = (e) => void this.after(e, () => this.reportInterruption(e)), t.onStall = (t) => void (e.get().own[t].on && this.set(t, !0)), e.subscribe((e) => {
-			this.sharesAV1 && !$e(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
+			this.sharesAV1 && !Qe(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
 		});
 	}
 	async publications() {
@@ -704,10 +704,10 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 			...this.video("camera"),
 			muted: !e.camera.on
 		}];
-		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Ye(this.store.get(), e));
+		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Je(this.store.get(), e));
 	}
 	applyToken(e) {
-		let t = Je(e);
+		let t = qe(e);
 		(t || this.store.get().application) && this.store.dispatch({
 			type: "application",
 			claims: t
@@ -716,7 +716,7 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 			"microphone",
 			"camera",
 			"screen"
-		]) Ye(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
+		]) Je(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
 	}
 	attach(e, t, n) {
 		this.session = e, this.ids.clear(), this.told.clear();
@@ -752,15 +752,15 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 		}]));
 	}
 	set(e, t) {
-		return t && !Ye(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
+		return t && !Je(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
 			on: t,
 			problem: ""
 		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), t && e !== "screen" && this.media.isInterrupted(e) && this.reopen(e), this.settle(e));
 	}
 	async selectDevice(e, t) {
-		let n = De(e);
-		Oe(e, t), await this.reopen(e, { revert: () => {
-			De(e) === t && Oe(e, n);
+		let n = Ee(e);
+		De(e, t), await this.reopen(e, { revert: () => {
+			Ee(e) === t && De(e, n);
 		} });
 	}
 	reopen(e, t) {
@@ -774,7 +774,7 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 			this.ids.delete(e), t && this.session?.unpublish([t]).catch(() => void 0);
 			return;
 		}
-		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > et;
+		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > $e;
 		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
 	}
 	stopUnencryptable(e) {
@@ -815,15 +815,15 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 	}
 	async startScreen() {
 		if (!this.media.track("screen") && !await this.open("screen") || !this.session || this.ids.has("screen")) return;
-		this.sharesAV1 = !this.codec && Qe() && $e(this.store.get());
+		this.sharesAV1 = !this.codec && Ze() && Qe(this.store.get());
 		let e = [this.video("screen")];
-		this.media.track("screen-audio") && Ye(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
+		this.media.track("screen-audio") && Je(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
 	}
 	async stopScreen() {
 		this.media.close("screen"), this.media.close("screen-audio");
 		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
 		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => E("unpublish", u(e).code));
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => D("unpublish", u(e).code));
 	}
 	async tell(e, t) {
 		let n = this.session;
@@ -864,7 +864,7 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 			}
 			return this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof Fe ? t.problem : "busy";
+			let n = t instanceof Pe ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -887,34 +887,34 @@ var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.
 		});
 	}
 	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => E(e, String(t)));
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => D(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, nt = /* @__PURE__ */ new WeakMap(), rt = {
+}, tt = /* @__PURE__ */ new WeakMap(), nt = {
 	width: 1280,
 	height: 720
-}, it = [
+}, rt = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function at(e) {
+function it(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function ot(e, t, n, r = t, i = Infinity) {
-	if (e === "screen") return st(t, r, i);
-	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : rt, s = Math.min(t, it.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
+function at(e, t, n, r = t, i = Infinity) {
+	if (e === "screen") return ot(t, r, i);
+	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : nt, s = Math.min(t, rt.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
 	return Array.from({ length: t }, (e, t) => {
 		let n = 2 ** Math.max(0, s - 1 - t);
 		return {
 			active: t < Math.min(s, Math.max(r, 1)),
 			scaleResolutionDownBy: n,
-			maxBitrate: Math.min(at(c / n), i),
+			maxBitrate: Math.min(it(c / n), i),
 			...t > 0 && { scalabilityMode: "L1T1" }
 		};
 	});
 }
-function st(e, t, n) {
+function ot(e, t, n) {
 	let r = {
 		active: !0,
 		scaleResolutionDownBy: 1,
@@ -933,7 +933,7 @@ function st(e, t, n) {
 		}
 	}));
 }
-function ct(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
+function st(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
 	let { frameWidth: r, frameHeight: i, qualityLimitationReason: a } = [...e].find((e) => e.type === "outbound-rtp" && e.rid === t) ?? {};
 	return a === "cpu" && r && i ? {
 		width: r * n,
@@ -941,54 +941,54 @@ function ct(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
 	} : void 0;
 }
 // src/lib/meeting/roomsystems.ts
-var lt = [{
+var ct = [{
 	width: 1920,
 	height: 1080
 }, {
 	width: 1280,
 	height: 720
-}], ut = 3e5, dt = .75, ft = 1e4;
-function pt(e, t) {
+}], lt = 3e5, ut = .75, dt = 1e4;
+function ft(e, t) {
 	let n = e.flatMap(({ video: e }) => Array.isArray(e?.codecs) ? [{
 		maxPixels: 0,
 		maxBitrate: 0,
 		...e,
 		codecs: e.codecs
-	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= ut && lt.some((t) => t.width * t.height <= e.maxPixels)), c = lt.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
+	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= lt && ct.some((t) => t.width * t.height <= e.maxPixels)), c = ct.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
 	return !c || s.length === 0 || o.length === 0 ? { codecs: o } : {
 		codecs: o,
 		screen: {
 			...c,
-			bitrate: Math.round(dt * Math.min(...s.map((e) => e.maxBitrate)))
+			bitrate: Math.round(ut * Math.min(...s.map((e) => e.maxBitrate)))
 		}
 	};
 }
-function mt() {
+function pt() {
 	return RTCRtpSender.getCapabilities("video")?.codecs.map(({ mimeType: e }) => e.toLowerCase().replace("video/", "")) ?? [];
 }
-async function ht(e, t) {
-	nt.set(e, t?.bitrate ?? Infinity);
+async function mt(e, t) {
+	tt.set(e, t?.bitrate ?? Infinity);
 	let n = {
 		...e.getConstraints(),
 		width: t ? { max: t.width } : {},
 		height: t ? { max: t.height } : {}
 	};
-	await e.applyConstraints(n).catch((e) => E("screen limit refused", String(e)));
+	await e.applyConstraints(n).catch((e) => D("screen limit refused", String(e)));
 }
-function gt(e, t) {
+function ht(e, t) {
 	let n, r = "", i, a = ({ codecs: e, screen: n }) => {
 		let r = t.trackFor("screen");
-		r && ht(r, n), t.restrictCodec(e);
+		r && mt(r, n), t.restrictCodec(e);
 	}, o = (e) => {
 		if (e.people === n) return;
 		n = e.people;
-		let o = n.some((e) => e.video?.codecs) && pt(n, mt()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
-		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), ft));
+		let o = n.some((e) => e.video?.codecs) && ft(n, pt()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
+		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), dt));
 	};
 	e.subscribe(o), o(e.get());
 }
 // src/lib/e2ee/connectors.ts
-var _t = 3e4, vt = 12e4, yt = class {
+var gt = 3e4, _t = 12e4, vt = class {
 	self;
 	kind;
 	requestedUntil = -Infinity;
@@ -999,22 +999,22 @@ var _t = 3e4, vt = 12e4, yt = class {
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = _t) {
+	grant(e, t = gt) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
 	}
 	noteLeft(e, t = !1) {
-		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), vt));
+		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), _t));
 	}
 	admit(e, t) {
 		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
 	}
-}, bt = {
+}, yt = {
 	admit: 6e4,
 	dial: 18e4
-}, xt = class {
+}, bt = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	resumableUntil = /* @__PURE__ */ new Map();
@@ -1023,7 +1023,7 @@ var _t = 3e4, vt = 12e4, yt = class {
 	}
 	grant(e, t, n, r = "telephone") {
 		if (this.consents.has(e)) return;
-		let i = new yt(this.self, r);
+		let i = new vt(this.self, r);
 		i.grant(t, n), this.consents.set(e, i);
 	}
 	cancel(e) {
@@ -1033,7 +1033,7 @@ var _t = 3e4, vt = 12e4, yt = class {
 		for (let t of this.consents.values()) t.noteLeft(e);
 	}
 	noteEpoch(e, t) {
-		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + bt.admit));
+		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + yt.admit));
 		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, Infinity);
 	}
 	admit(e, t) {
@@ -1042,21 +1042,21 @@ var _t = 3e4, vt = 12e4, yt = class {
 	}
 };
 // src/lib/meeting/admissions.ts
-function St(e, t) {
-	return e.type === "dial" ? [[[e.call, "telephone"]], bt.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], bt.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), bt.admit];
+function xt(e, t) {
+	return e.type === "dial" ? [[[e.call, "telephone"]], yt.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], yt.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), yt.admit];
 }
 // src/lib/meeting/archive.ts
-var Ct = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), wt = v("sotto1"), Tt = {
+var St = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), Ct = v("sotto1"), wt = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, Et = 4096, Dt = 64, Ot = 320, kt = ["viewers"];
-function At({ room: e, pin: t, epochOffset: n }) {
-	return y(wt, b(Tt[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, Tt = 4096, Et = 64, Dt = 320, Ot = ["viewers"];
+function kt({ room: e, pin: t, epochOffset: n }) {
+	return y(Ct, b(wt[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function jt(e) {
-	let t = new T(e), n = t.take(wt.length), r = t.integer(1), i = Object.keys(Tt).find((e) => Tt[e] === r);
-	if (!x(n, wt) || i === void 0) throw Error("e2ee: unknown kind of group");
+function At(e) {
+	let t = new E(e), n = t.take(Ct.length), r = t.integer(1), i = Object.keys(wt).find((e) => wt[e] === r);
+	if (!S(n, Ct) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1064,45 +1064,45 @@ function jt(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function Mt(e) {
+function jt(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function Nt(e) {
+function Mt(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var Pt = (e) => [...Nt(e).replace(/[\n\t]/g, " ")].slice(0, Dt).join("");
-function Ft({ participant: e, name: t }, n = null) {
+var Nt = (e) => [...Mt(e).replace(/[\n\t]/g, " ")].slice(0, Et).join("");
+function Pt({ participant: e, name: t }, n = null) {
 	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
-		features: kt,
+		features: Ot,
 		...n && { identity: n }
 	}));
-	return n && r.length > Et ? Ft({
+	return n && r.length > Tt ? Pt({
 		participant: e,
 		name: t
 	}) : r;
 }
-function It(e) {
-	if (e.length > Et) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = Mt(e);
+function Ft(e) {
+	if (e.length > Tt) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = jt(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: Pt(n)
+		name: Nt(n)
 	};
 }
-function Lt({ credential: e }, t) {
-	let { features: n } = Mt(e);
+function It({ credential: e }, t) {
+	let { features: n } = jt(e);
 	return Array.isArray(n) && n.includes(t);
 }
-function Rt({ credential: e, signatureKey: t }) {
-	let n = It(e), { connector: r, admittedBy: i, admission: a, destination: o } = Mt(e);
+function Lt({ credential: e, signatureKey: t }) {
+	let n = Ft(e), { connector: r, admittedBy: i, admission: a, destination: o } = jt(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: Nt(o).slice(0, Ot) };
+	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: Mt(o).slice(0, Dt) };
 	return {
 		...n,
 		connector: {
@@ -1114,22 +1114,22 @@ function Rt({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function zt(e) {
-	let t = new T(e);
+function Rt(e) {
+	let t = new E(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // src/lib/e2ee/plainsession.ts
-var Bt = [
+var zt = [
 	"microphone",
 	"camera",
 	"screen",
 	"screen-audio"
 ];
-function Vt(e) {
+function Bt(e) {
 	let t = { ...e };
 	return delete t.sealed, t;
 }
-var Ht = class {
+var Vt = class {
 	cipher = {
 		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new l("e2ee_consent")),
 		openObject: async () => null,
@@ -1148,7 +1148,7 @@ var Ht = class {
 		this.consent.onChange(() => {
 			if (n !== this.maySend) {
 				n = this.maySend;
-				for (let e of Bt) t(e).catch((t) => E(e, String(t)));
+				for (let e of zt) t(e).catch((t) => D(e, String(t)));
 			}
 		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
 	}
@@ -1163,22 +1163,22 @@ var Ht = class {
 		let n = await this.send(e, t);
 		return e === "history" ? {
 			...n,
-			lines: n.lines.map(Vt)
+			lines: n.lines.map(Bt)
 		} : n;
 	}
 	receive(e, t) {
-		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Vt(e) : e);
+		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Bt(e) : e);
 	}
-}, Ut = {
+}, Ht = {
 	pending: [],
 	declined: !1,
 	confirming: "",
 	adding: null
-}, Wt = 3e4, Gt = {
+}, Ut = 3e4, Wt = {
 	topic: "plaintext",
 	id: "",
 	name: ""
-}, Kt = ({ topic: e, id: t }) => `${e} ${t}`, qt = class {
+}, Gt = ({ topic: e, id: t }) => `${e} ${t}`, Kt = class {
 	store;
 	asksUser;
 	reasons = [];
@@ -1195,7 +1195,7 @@ var Ht = class {
 		return this.listPending().length > 0;
 	}
 	get allowsPlaintext() {
-		return this.agreed.has(Kt(Gt)) && !this.holds;
+		return this.agreed.has(Gt(Wt)) && !this.holds;
 	}
 	onChange(e) {
 		this.listener = e;
@@ -1204,9 +1204,9 @@ var Ht = class {
 		this.replaceReasons(e, t), this.publish();
 	}
 	requirePlaintext(e) {
-		this.replaceReasons("plaintext", e ? [Gt] : []);
+		this.replaceReasons("plaintext", e ? [Wt] : []);
 		let t = e?.filter((e) => performance.now() < (this.expected.get(e) ?? 0)) ?? [];
-		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Kt(Gt));
+		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Gt(Wt));
 		for (let e of t) this.expected.delete(e);
 		this.agreedAtJoin = !1, this.publish();
 	}
@@ -1214,12 +1214,12 @@ var Ht = class {
 		this.agreedAtJoin = e;
 	}
 	agree(e) {
-		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Kt));
-		for (let t of e.map(Kt)) n.has(t) && this.agreed.add(t);
+		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Gt));
+		for (let t of e.map(Gt)) n.has(t) && this.agreed.add(t);
 		t && this.hasAgreed(t) && this.endAsking(), this.publish();
 	}
 	hasAgreed(e) {
-		return !this.asksUser || this.agreed.has(Kt(e));
+		return !this.asksUser || this.agreed.has(Gt(e));
 	}
 	askToAdd(e, t) {
 		this.onDecline = t, this.store.get().consent.adding || this.store.dispatch({
@@ -1242,14 +1242,14 @@ var Ht = class {
 			set: { declined: e && this.holds }
 		});
 	}
-	expectFallback(e, t = Wt) {
+	expectFallback(e, t = Ut) {
 		this.expected.set(e, performance.now() + t);
 	}
 	cancelFallback(e) {
 		this.expected.delete(e);
 	}
-	async confirmFallback(e, t = Wt, n = "") {
-		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Kt(Gt)) ? !0 : (this.store.dispatch({
+	async confirmFallback(e, t = Ut, n = "") {
+		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Gt(Wt)) ? !0 : (this.store.dispatch({
 			type: "consent",
 			set: {
 				confirming: e,
@@ -1257,7 +1257,7 @@ var Ht = class {
 			}
 		}), await new Promise((e) => {
 			this.answer = e;
-		}) ? (this.agree([Gt]), this.expectFallback(e, t), !0) : !1);
+		}) ? (this.agree([Wt]), this.expectFallback(e, t), !0) : !1);
 	}
 	answerConfirmation(e) {
 		this.answer && (this.answer(e), this.answer = null, this.store.dispatch({
@@ -1274,14 +1274,14 @@ var Ht = class {
 			id: t,
 			name: n
 		}))];
-		let n = new Set(this.reasons.map(Kt));
-		if (n.has(Kt(Gt)) || this.agreed.delete(Kt(Gt)), !this.asksUser) for (let e of n) this.agreed.add(e);
+		let n = new Set(this.reasons.map(Gt));
+		if (n.has(Gt(Wt)) || this.agreed.delete(Gt(Wt)), !this.asksUser) for (let e of n) this.agreed.add(e);
 	}
 	listPending() {
-		return this.reasons.filter((e) => !this.agreed.has(Kt(e)));
+		return this.reasons.filter((e) => !this.agreed.has(Gt(e)));
 	}
 	publish() {
-		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Kt)), n = this.listPending(), r = n.some((e) => !t.has(Kt(e)));
+		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Gt)), n = this.listPending(), r = n.some((e) => !t.has(Gt(e)));
 		(r || n.length !== t.size) && this.store.dispatch({
 			type: "consent",
 			set: {
@@ -1290,31 +1290,31 @@ var Ht = class {
 			}
 		}), this.listener();
 	}
-}, Jt = ({ state: e }) => e === "dialing" || e === "ringing";
-function Yt(e, t, n) {
-	return [...e.filter((e) => Jt(e) || e.number !== n), {
+}, qt = ({ state: e }) => e === "dialing" || e === "ringing";
+function Jt(e, t, n) {
+	return [...e.filter((e) => qt(e) || e.number !== n), {
 		call: t,
 		number: n,
 		state: "dialing"
 	}];
 }
-function Xt(e, { call: t, state: n, cause: r = "" }) {
-	return e.flatMap((e) => e.call !== t || !Jt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+function Yt(e, { call: t, state: n, cause: r = "" }) {
+	return e.flatMap((e) => e.call !== t || !qt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
 		...e,
 		state: n,
 		cause: r
 	}]);
 }
 // src/lib/e2ee/status.ts
-var Zt = [
+var Xt = [
 	"",
 	"required",
 	"zero-trust"
-], Qt = (e, t) => Zt.indexOf(e) < Zt.indexOf(t), $t = (e, t) => Qt(e, t) ? t : e;
-function en({ policy: e, zeroTrust: t }) {
+], Zt = (e, t) => Xt.indexOf(e) < Xt.indexOf(t), Qt = (e, t) => Zt(e, t) ? t : e;
+function $t({ policy: e, zeroTrust: t }) {
 	return e === "required" ? t ? "zero-trust" : "required" : "";
 }
-var tn = {
+var en = {
 	mode: "starting",
 	policy: "preferred",
 	pin: "",
@@ -1328,21 +1328,21 @@ var tn = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, nn = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", rn = [
+}, tn = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", nn = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions",
 	"viewers"
-], an = (e) => rn.find((t) => t === e) ?? "unknown", on = ({ connector: e }) => e ? an(e.kind) : null, sn = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
-function cn(e, t) {
+], rn = (e) => nn.find((t) => t === e) ?? "unknown", an = ({ connector: e }) => e ? rn(e.kind) : null, on = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
+function sn(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function ln(e, t) {
+function cn(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
-		pin: $t(e.pin, t.set.pin ?? "")
+		pin: Qt(e.pin, t.set.pin ?? "")
 	};
 	if ("log" in t) return {
 		...e,
@@ -1358,7 +1358,7 @@ function ln(e, t) {
 		}
 	};
 }
-function un(e) {
+function ln(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -1369,69 +1369,69 @@ function un(e) {
 	} };
 }
 // src/lib/meeting/rows.ts
-function dn(e) {
+function un(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var fn = (e) => Array.isArray(e) ? e.filter(dn) : [], pn = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), mn = (...e) => e.map(Pt).find((e) => pn(e) !== "")?.trim() ?? "";
-function hn(e, t, n) {
+var dn = (e) => Array.isArray(e) ? e.filter(un) : [], fn = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), pn = (...e) => e.map(Nt).find((e) => fn(e) !== "")?.trim() ?? "";
+function mn(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: mn(cn(n ? e : void 0, t?.name ?? ""), i),
-		kind: a ? an(a.kind) : "person",
+		name: pn(sn(n ? e : void 0, t?.name ?? ""), i),
+		kind: a ? rn(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function gn(e) {
+function hn(e) {
 	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
 	return {
 		id: e.id,
-		name: mn(e.name),
-		kind: t ? an(t) : "person",
+		name: pn(e.name),
+		kind: t ? rn(t) : "person",
 		presence: "here",
 		entry: e
 	};
 }
-var _n = /* @__PURE__ */ new WeakMap();
-function vn({ people: e, encryption: t }) {
-	let { keyHolders: n } = t, r = sn(t), i = _n.get(e);
+var gn = /* @__PURE__ */ new WeakMap();
+function _n({ people: e, encryption: t }) {
+	let { keyHolders: n } = t, r = on(t), i = gn.get(e);
 	if (i?.keyHolders === n && i.hasBadges === r) return i.rows;
-	let a = new Map(e.map((e) => [e.id, gn(e)]));
-	for (let e of n) a.set(e.participant, hn(e, a.get(e.participant)?.entry, r));
+	let a = new Map(e.map((e) => [e.id, hn(e)]));
+	for (let e of n) a.set(e.participant, mn(e, a.get(e.participant)?.entry, r));
 	let o = [...a.values()];
-	return _n.set(e, {
+	return gn.set(e, {
 		keyHolders: n,
 		hasBadges: r,
 		rows: o
 	}), o;
 }
-var yn = ({ kind: e }) => e === "person" || e === "telephone", bn = 4, xn = {
+var vn = ({ kind: e }) => e === "person" || e === "telephone", yn = 4, bn = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, Sn = {
+}, xn = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, Cn = {
+}, Sn = {
 	active: !1,
 	since: 0,
 	by: ""
-}, wn = {
+}, Cn = {
 	lobby: !1,
 	locked: !1
-}, Tn = {
+}, wn = {
 	rooms: [],
 	endsAt: 0
-}, En = {
+}, Tn = {
 	microphone: [],
 	camera: [],
 	speaker: []
 };
-function Dn(e, t, n = xe) {
+function En(e, t, n = be) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -1442,7 +1442,7 @@ function Dn(e, t, n = xe) {
 		problem: "",
 		needsOwner: !1,
 		over: "left",
-		devices: En,
+		devices: Tn,
 		code: "",
 		when: null,
 		scheduled: null,
@@ -1457,29 +1457,29 @@ function Dn(e, t, n = xe) {
 		slots: [],
 		speaker: "",
 		spoke: "",
-		encryption: tn,
-		consent: Ut,
+		encryption: en,
+		consent: Ht,
 		application: null,
-		recording: Cn,
-		...Sn,
+		recording: Sn,
+		...xn,
 		canRecord: !1,
 		recordingBusy: !1,
-		door: wn,
+		door: Cn,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: xn,
-			camera: xn,
-			screen: xn
+			microphone: bn,
+			camera: bn,
+			screen: bn
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: Tn,
+		breakouts: wn,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -1502,15 +1502,15 @@ function Dn(e, t, n = xe) {
 		language: t
 	};
 }
-function On(e, t) {
+function Dn(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...Dn(e.name, e.language, e.look),
+			...En(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...Dn(e.name, e.language, e.look),
+			...En(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -1518,10 +1518,10 @@ function On(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: xn
+				screen: bn
 			},
 			encryption: {
-				...tn,
+				...en,
 				pin: t.pin ?? ""
 			}
 		};
@@ -1540,20 +1540,20 @@ function On(e, t) {
 		};
 		case "dialing": return {
 			...e,
-			calls: Yt(e.calls, t.call, t.number)
+			calls: Jt(e.calls, t.call, t.number)
 		};
 		case "callDismissed": return {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...Dn(e.name, e.language, e.look),
+			...En(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...Dn(e.name, e.language),
+			...En(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -1592,7 +1592,7 @@ function On(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...Dn(e.name, e.language, e.look),
+			...En(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -1601,11 +1601,11 @@ function On(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: xn
+				screen: bn
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
-				...tn,
+				...en,
 				pin: e.encryption.pin
 			}
 		};
@@ -1623,12 +1623,12 @@ function On(e, t) {
 				}
 			}
 		};
-		case "joined": return Mn(e, t.reply);
-		case "event": return Nn(e, t.event);
+		case "joined": return jn(e, t.reply);
+		case "event": return Mn(e, t.event);
 		case "encryption": {
-			let n = ln(e.encryption, t.update);
+			let n = cn(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...jn(e),
+				...An(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -1700,7 +1700,7 @@ function On(e, t) {
 				...t.set
 			}
 		};
-		case "panel": return t.panel === "chat" && !Ye(e, "readChat") ? e : t.panel === "chat" ? {
+		case "panel": return t.panel === "chat" && !Je(e, "readChat") ? e : t.panel === "chat" ? {
 			...e,
 			panel: t.panel,
 			confirming: "",
@@ -1714,7 +1714,7 @@ function On(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: Fn(e.chat, t.lines)
+			chat: Pn(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -1748,7 +1748,7 @@ function On(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: kn(e.notices, t.notice)
+			notices: On(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -1760,20 +1760,20 @@ function On(e, t) {
 		};
 	}
 }
-function kn(e, t) {
+function On(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < bn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < yn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var An = (e) => Array.isArray(e?.rooms) ? e : Tn;
-function jn(e) {
+var kn = (e) => Array.isArray(e?.rooms) ? e : wn;
+function An(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function Mn(e, t) {
+function jn(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -1798,29 +1798,29 @@ function Mn(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: fn(t.roster),
+		people: dn(t.roster),
 		slots: [],
 		droppedSlots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? Cn,
-		...Sn,
+		recording: t.recording ?? Sn,
+		...xn,
 		canRecord: t.canRecord ?? !1,
 		hasWhiteboard: !!t.limits?.whiteboardBytes,
 		recordingBusy: !1,
-		door: t.door ?? wn,
+		door: t.door ?? Cn,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: An(t.breakouts),
+		breakouts: kn(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
 		encryption: {
-			...tn,
+			...en,
 			pin: e.encryption.pin,
 			log: e.encryption.log,
 			alarms: e.encryption.alarms,
@@ -1828,18 +1828,18 @@ function Mn(e, t) {
 		}
 	};
 }
-function Nn(e, t) {
+function Mn(e, t) {
 	switch (t.type) {
-		case "joined": return dn(t.participant) ? Ln({
+		case "joined": return un(t.participant) ? In({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return dn(t.participant) ? {
+		case "updated": return un(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...Ln(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...In(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -1850,20 +1850,20 @@ function Nn(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? Rn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? Ln(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...Rn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...Ln(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return Rn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return Ln(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return Rn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return Ln(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -1905,7 +1905,7 @@ function Nn(e, t) {
 		};
 		case "call": return {
 			...e,
-			calls: Xt(e.calls, t)
+			calls: Yt(e.calls, t)
 		};
 		case "knocked": return {
 			...e,
@@ -1917,7 +1917,7 @@ function Nn(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = Fn(e.chat, [r]);
+			let { type: n, ...r } = t, i = Pn(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -1940,7 +1940,7 @@ function Nn(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? Pn(e) : e,
+				...e.editing === t.id ? Nn(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -1958,12 +1958,12 @@ function Nn(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: An(t.breakouts)
+			breakouts: kn(t.breakouts)
 		};
 		case "moved": return {
-			...Pn(e),
+			...Nn(e),
 			breakout: t.room,
-			people: fn(t.roster),
+			people: dn(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -1992,7 +1992,7 @@ function Nn(e, t) {
 		default: return e;
 	}
 }
-function Pn(e) {
+function Nn(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
@@ -2000,12 +2000,12 @@ function Pn(e) {
 		draftStatus: ""
 	} : e;
 }
-function Fn(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => In(e.id) - In(t.id)).slice(-500);
+function Pn(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => Fn(e.id) - Fn(t.id)).slice(-500);
 }
-var In = (e) => Number(e.slice(1));
-function Ln(e, t, n) {
-	if (!t || !zn(t)) return e;
+var Fn = (e) => Number(e.slice(1));
+function In(e, t, n) {
+	if (!t || !Rn(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -2017,7 +2017,7 @@ function Ln(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function Rn(e, t, n) {
+function Ln(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -2026,20 +2026,20 @@ function Rn(e, t, n) {
 		} : e)
 	};
 }
-var zn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+var Rn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+function zn(e) {
+	return e.people.filter(Rn);
+}
 function Bn(e) {
-	return e.people.filter(zn);
+	return Je(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
 }
-function Vn(e) {
-	return Ye(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
-}
-function Hn(e, ...t) {
+function Vn(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function Un(e) {
+function Hn(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of vn(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of _n(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -2053,7 +2053,7 @@ function Un(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !yn(i) && { connector: i.kind },
+			...i.kind !== "person" && !vn(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -2067,7 +2067,7 @@ function Un(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : Hn(e, l)
+			quality: d ? "good" : Vn(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on || !!e.own.microphone.interrupted : u?.muted ?? !0, h = {
 			...f,
@@ -2080,29 +2080,29 @@ function Un(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : Hn(e, u, c)
+			quality: d ? "good" : Vn(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/lib/e2ee/alarms.ts
-var Wn = 3e4, Gn = class {
+var Un = 3e4, Wn = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.request = e;
 	}
 	report(e, t) {
-		t - (this.reportedAt.get(e) ?? -Infinity) < Wn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
+		t - (this.reportedAt.get(e) ?? -Infinity) < Un || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
 	}
-}, Kn = class extends Error {
+}, Gn = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, qn = class extends Kn {}, Jn = class extends Kn {}, Yn = class extends Kn {}, Xn = class extends Kn {}, Zn = class extends Kn {}, Qn = class extends Kn {}, $n = class extends Kn {}, er = class extends Kn {}, tr = class extends Kn {}, nr = class extends Kn {}, rr = class extends Kn {}, ir = ar(globalThis, {});
-function ar(e, t) {
+}, Kn = class extends Gn {}, qn = class extends Gn {}, Jn = class extends Gn {}, Yn = class extends Gn {}, Xn = class extends Gn {}, Zn = class extends Gn {}, Qn = class extends Gn {}, $n = class extends Gn {}, er = class extends Gn {}, tr = class extends Gn {}, nr = class extends Gn {}, rr = ir(globalThis, {});
+function ir(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -2130,16 +2130,16 @@ function ar(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function or() {
-	if (ir !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function ar() {
+	if (rr !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
 		return e.subtle;
 	} catch (e) {
-		throw new rr(e);
+		throw new nr(e);
 	}
 }
-var sr = class {
+var or = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2149,14 +2149,14 @@ var sr = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await or());
+		this._api === void 0 && (this._api = await ar());
 	}
-}, cr = {
+}, sr = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, lr = {
+}, cr = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -2169,71 +2169,71 @@ var sr = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, ur = {
+}, lr = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, D = /* @__PURE__ */ new Uint8Array(), dr = 0n, fr = 1n, pr = 2n, mr = /* @__PURE__ */ new Uint8Array([
+}, O = /* @__PURE__ */ new Uint8Array(), ur = 0n, dr = 1n, fr = 2n, pr = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), hr = /* @__PURE__ */ t(((e, t) => {
+]), mr = /* @__PURE__ */ t(((e, t) => {
 	t.exports = {};
-})), gr = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function _r(e, t) {
+})), hr = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function gr(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function vr(...e) {
+function _r(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function yr(e) {
+function vr(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-var br;
-function xr() {
-	if (br) return br;
-	if (ir !== void 0 && globalThis.crypto !== void 0) return br = globalThis.crypto, br;
+var yr;
+function br() {
+	if (yr) return yr;
+	if (rr !== void 0 && globalThis.crypto !== void 0) return yr = globalThis.crypto, yr;
 	try {
 		if (typeof r == "function") {
-			let { webcrypto: e } = hr();
-			return br = e, br;
+			let { webcrypto: e } = mr();
+			return yr = e, yr;
 		}
 	} catch {}
 	throw Error("crypto.getRandomValues must be defined");
 }
-async function Sr() {
+async function xr() {
 	try {
-		return xr();
+		return br();
 	} catch {
 		try {
 			let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
-			return br = e, br;
+			return yr = e, yr;
 		} catch {
 			throw Error("failed to load Crypto");
 		}
 	}
 }
-function Cr(e, t) {
+function Sr(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var wr = /* @__PURE__ */ new Uint8Array([
+var Cr = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -2242,13 +2242,13 @@ var wr = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function Tr(e) {
-	return new Uint8Array(O(e));
+function wr(e) {
+	return new Uint8Array(k(e));
 }
-function O(e) {
+function k(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var Er = class extends sr {
+var Tr = class extends or {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2264,7 +2264,7 @@ var Er = class extends sr {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: D
+			value: O
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -2285,14 +2285,14 @@ var Er = class extends sr {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), vr(wr, this._suiteId, e, t);
+		return this._checkInit(), _r(Cr, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), vr(new Uint8Array([n >> 8, n]), wr, this._suiteId, e, t);
+		return this._checkInit(), _r(new Uint8Array([n >> 8, n]), Cr, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : O(e), r = O(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : k(e), r = k(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -2302,7 +2302,7 @@ var Er = class extends sr {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = O(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = D, s = Tr(t);
+		let r = k(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = O, s = wr(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -2313,12 +2313,12 @@ var Er = class extends sr {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = O(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = k(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: O(e),
-			info: O(n)
+			salt: k(e),
+			info: k(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -2328,9 +2328,9 @@ var Er = class extends sr {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === D) throw Error("Not initialized. Call init()");
+		if (this._suiteId === O) throw Error("Not initialized. Call init()");
 	}
-}, Dr = class extends Er {
+}, Er = class extends Tr {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2353,7 +2353,7 @@ var Er = class extends sr {
 			}
 		});
 	}
-}, Or = /* @__PURE__ */ new Uint8Array([
+}, Dr = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -2361,7 +2361,7 @@ var Er = class extends sr {
 	112,
 	114,
 	107
-]), kr = /* @__PURE__ */ new Uint8Array([
+]), Or = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -2375,7 +2375,7 @@ var Er = class extends sr {
 	114,
 	101,
 	116
-]), Ar = class {
+]), kr = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2413,20 +2413,20 @@ var Er = class extends sr {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(mr);
-		r.set(_r(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(pr);
+		r.set(gr(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(O(e));
+		return await this._prim.deserializePublicKey(k(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(O(e));
+		return await this._prim.deserializePrivateKey(k(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -2435,58 +2435,58 @@ var Er = class extends sr {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = O(e);
-		if (t.byteLength > 8192) throw new qn("Too long ikm");
+		let t = k(e);
+		if (t.byteLength > 8192) throw new Kn("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : gr(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = D, a = D, o = D;
+		t = e.ekm === void 0 ? await this.generateKeyPair() : hr(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = O, a = O, o = O;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = D;
+			let s = O;
 			if (e.senderKey !== void 0) {
-				let t = gr(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = vr(a, o), a.fill(0), o.fill(0);
-				let n = gr(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = hr(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = _r(a, o), a.fill(0), o.fill(0);
+				let n = hr(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = vr(new Uint8Array(n), new Uint8Array(r), s);
+			let c = _r(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new Xn(e);
+			throw new Yn(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = O(e.enc), n = await this._prim.deserializePublicKey(t), r = gr(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = gr(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = D, s = D, c = D;
+		let t = k(e.enc), n = await this._prim.deserializePublicKey(t), r = hr(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = hr(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = O, s = O, c = O;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = D;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = vr(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = vr(new Uint8Array(t), new Uint8Array(a), i);
+			let i = O;
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = _r(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = _r(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new Zn(e);
+			throw new Xn(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(Or, e);
+		let n = this._kdf.buildLabeledIkm(Dr, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(kr, t, this.secretSize);
-			return await this._kdf.extractAndExpand(D, n, e, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(Or, t, this.secretSize);
+			return await this._kdf.extractAndExpand(O, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, jr = ["deriveBits"], Mr = /* @__PURE__ */ new Uint8Array([
+}, Ar = ["deriveBits"], jr = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -2494,7 +2494,7 @@ var Er = class extends sr {
 	112,
 	114,
 	107
-]), Nr = /* @__PURE__ */ new Uint8Array([115, 107]), Pr = /* @__PURE__ */ new Uint8Array([
+]), Mr = /* @__PURE__ */ new Uint8Array([115, 107]), Nr = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -2504,7 +2504,7 @@ var Er = class extends sr {
 	97,
 	116,
 	101
-]), Fr = {
+]), Pr = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -2546,7 +2546,7 @@ var Er = class extends sr {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Ir = {
+}, Fr = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -2585,7 +2585,7 @@ var Er = class extends sr {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Lr = {
+}, Ir = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -2625,22 +2625,22 @@ var Er = class extends sr {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function Rr(e, t) {
+function Lr(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function zr(e, t) {
+function Rr(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Br(e) {
+function zr(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var Vr = class extends sr {
+var Br = class extends or {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2677,15 +2677,15 @@ var Vr = class extends sr {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new Jn(e);
+			throw new qn(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(O(e), !0);
+			return await this._importRawKey(k(e), !0);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Jn(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2693,17 +2693,17 @@ var Vr = class extends sr {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return yr(t.d).buffer;
+			return vr(t.d).buffer;
 		} catch (e) {
-			throw new Jn(e);
+			throw new qn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(O(e), !1);
+			return await this._importRawKey(k(e), !1);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Jn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2713,32 +2713,32 @@ var Vr = class extends sr {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Jn(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, jr);
+			return await this._api.generateKey(this._alg, !0, Ar);
 		} catch (e) {
-			throw new rr(e);
+			throw new nr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = O(e), n = await this._hkdf.labeledExtract(D, Mr, new Uint8Array(t)), r = Rr(this._curve.n, this._nSk), i;
+			let t = k(e), n = await this._hkdf.labeledExtract(O, jr, new Uint8Array(t)), r = Lr(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Pr, _r(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Br(t) && zr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Nr, gr(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !zr(t) && Rr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new nr(e);
+			throw new tr(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2749,11 +2749,11 @@ var Vr = class extends sr {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, jr));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Ar));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Jn(e);
 		}
 	}
 	async dh(e, t) {
@@ -2763,7 +2763,7 @@ var Vr = class extends sr {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new Jn(e);
+			throw new qn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2778,32 +2778,32 @@ var Vr = class extends sr {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, jr);
+		return await this._api.importKey("jwk", e, this._alg, !0, Ar);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, jr);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Ar);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Hr(e) {
+function Vr(e) {
 	switch (e) {
-		case lr.DhkemP256HkdfSha256: return Fr;
-		case lr.DhkemP384HkdfSha384: return Ir;
-		case lr.DhkemP521HkdfSha512: return Lr;
-		default: throw new rr(`Unsupported KEM ID for Ec: ${e}`);
+		case cr.DhkemP256HkdfSha256: return Pr;
+		case cr.DhkemP384HkdfSha384: return Fr;
+		case cr.DhkemP521HkdfSha512: return Ir;
+		default: throw new nr(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Ur = class extends Vr {
+var Hr = class extends Br {
 	constructor(e, t) {
-		super(Hr(e), t);
+		super(Vr(e), t);
 	}
-}, Wr = class {
+}, Ur = class {
 	constructor(e, t, n, r = []) {
 		Object.defineProperty(this, "key", {
 			enumerable: !0,
@@ -2832,7 +2832,7 @@ var Ur = class extends Vr {
 			value: void 0
 		}), this.key = t, this.type = n, this.algorithm = { name: e }, this.usages = r, n === "public" && (this.usages = []);
 	}
-}, Gr = class {
+}, Wr = class {
 	constructor(e, t, n, r) {
 		Object.defineProperty(this, "_algName", {
 			enumerable: !0,
@@ -2865,28 +2865,28 @@ var Ur = class extends Vr {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new Jn(e));
+			return Promise.reject(new qn(e));
 		}
 	}
 	async deserializePublicKey(e) {
 		try {
-			return await this._importRawKey(O(e), !0);
+			return await this._importRawKey(k(e), !0);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Jn(e);
 		}
 	}
 	serializePrivateKey(e) {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new Jn(e));
+			return Promise.reject(new qn(e));
 		}
 	}
 	async deserializePrivateKey(e) {
 		try {
-			return await this._importRawKey(O(e), !1);
+			return await this._importRawKey(k(e), !1);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Jn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2895,7 +2895,7 @@ var Ur = class extends Vr {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Jn(e);
 		}
 	}
 	async generateKeyPair() {
@@ -2904,120 +2904,120 @@ var Ur = class extends Vr {
 			try {
 				e = this._curve.utils.randomSecretKey();
 			} catch {
-				let t = await Sr(), n = new Uint8Array(this._nSk);
+				let t = await xr(), n = new Uint8Array(this._nSk);
 				t.getRandomValues(n), e = n;
 			}
-			let t = new Wr(this._algName, e, "private", jr), n = this._curve.getPublicKey(e);
+			let t = new Ur(this._algName, e, "private", Ar), n = this._curve.getPublicKey(e);
 			return {
-				publicKey: new Wr(this._algName, n, "public"),
+				publicKey: new Ur(this._algName, n, "public"),
 				privateKey: t
-			};
-		} catch (e) {
-			throw new rr(e);
-		}
-	}
-	async deriveKeyPair(e) {
-		try {
-			let t = O(e), n = await this._hkdf.labeledExtract(D.buffer, Mr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Nr, D, this._nSk), i = new Wr(this._algName, new Uint8Array(r), "private", jr);
-			return {
-				privateKey: i,
-				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
 			throw new nr(e);
 		}
 	}
+	async deriveKeyPair(e) {
+		try {
+			let t = k(e), n = await this._hkdf.labeledExtract(O.buffer, jr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Mr, O, this._nSk), i = new Ur(this._algName, new Uint8Array(r), "private", Ar);
+			return {
+				privateKey: i,
+				publicKey: await this.derivePublicKey(i)
+			};
+		} catch (e) {
+			throw new tr(e);
+		}
+	}
 	derivePublicKey(e) {
 		try {
 			let t = this._curve.getPublicKey(e.key);
-			return Promise.resolve(new Wr(this._algName, t, "public"));
+			return Promise.resolve(new Ur(this._algName, t, "public"));
 		} catch (e) {
-			return Promise.reject(new Yn(e));
+			return Promise.reject(new Jn(e));
 		}
 	}
 	dh(e, t) {
 		try {
 			return Promise.resolve(this._curve.getSharedSecret(e.key, t.key).buffer);
 		} catch (e) {
-			return Promise.reject(new Jn(e));
+			return Promise.reject(new qn(e));
 		}
 	}
 	_importRawKey(e, t) {
 		return new Promise((n, r) => {
-			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Wr(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : jr));
+			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Ur(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : Ar));
 		});
 	}
 	_importJWK(e, t) {
 		return new Promise((n, r) => {
-			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Wr(this._algName, yr(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Wr(this._algName, yr(e.d), "private", jr)));
+			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Ur(this._algName, vr(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Ur(this._algName, vr(e.d), "private", Ar)));
 		});
 	}
-}, Kr = ["encrypt", "decrypt"];
+}, Gr = ["encrypt", "decrypt"];
 // node_modules/@hpke/common/esm/src/utils/noble.js
-function qr(e) {
+function Kr(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Jr(e, t = "") {
+function qr(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >0, got ${e}`);
 	}
 }
-function Yr(e, t, n = "") {
-	let r = qr(e), i = e?.length, a = t !== void 0;
+function Jr(e, t, n = "") {
+	let r = Kr(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Xr(e) {
+function Yr(e) {
 	if (typeof e == "bigint") {
-		if (!ei(e)) throw Error("positive bigint expected, got " + e);
-	} else Jr(e);
+		if (!$r(e)) throw Error("positive bigint expected, got " + e);
+	} else qr(e);
 	return e;
 }
 (/* @__PURE__ */ new Uint8Array((/* @__PURE__ */ new Uint32Array([287454020])).buffer))[0];
-function Zr(e) {
-	Yr(e);
-	let t = dr;
+function Xr(e) {
+	Jr(e);
+	let t = ur;
 	for (let n = e.length - 1; n >= 0; n--) t = t << 8n | BigInt(e[n]);
 	return t;
 }
-function Qr(e, t) {
-	Jr(t);
-	let n = BigInt(Xr(e)), r = new Uint8Array(t);
+function Zr(e, t) {
+	qr(t);
+	let n = BigInt(Yr(e)), r = new Uint8Array(t);
 	for (let e = 0; e < t; e++) r[e] = Number(n & 255n), n >>= 8n;
 	if (n !== 0n) throw Error("number too large");
 	return r;
 }
-function $r(e) {
+function Qr(e) {
 	return Uint8Array.from(e);
 }
-function ei(e) {
+function $r(e) {
 	return typeof e == "bigint" && 0n <= e;
 }
-function ti(e, t, n) {
-	return ei(e) && ei(t) && ei(n) && t <= e && e < n;
+function ei(e, t, n) {
+	return $r(e) && $r(t) && $r(n) && t <= e && e < n;
 }
-function ni(e, t, n, r) {
-	if (!ti(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
+function ti(e, t, n, r) {
+	if (!ei(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
 }
-function ri(e = 32) {
-	return xr().getRandomValues(new Uint8Array(e));
+function ni(e = 32) {
+	return br().getRandomValues(new Uint8Array(e));
 }
 // node_modules/@hpke/common/esm/src/curve/modular.js
-function ii(e, t) {
+function ri(e, t) {
 	let n = e % t;
 	return n >= 0n ? n : t + n;
 }
-function ai(e, t, n) {
+function ii(e, t, n) {
 	let r = e;
-	for (; t-- > dr;) r *= r, r %= n;
+	for (; t-- > ur;) r *= r, r %= n;
 	return r;
 }
 // node_modules/@hpke/common/esm/src/curve/curve.js
-function oi(e, t) {
+function ai(e, t) {
 	return function(n) {
 		let r = e(n);
 		return {
@@ -3027,10 +3027,10 @@ function oi(e, t) {
 	};
 }
 // node_modules/@hpke/common/esm/src/curve/montgomery.js
-function si(e, t) {
-	return e + t - (t >> fr << fr);
+function oi(e, t) {
+	return e + t - (t >> dr << dr);
 }
-function ci(e) {
+function si(e) {
 	let t = 6n * e;
 	return (n, r, i) => {
 		let a = r + i, o = ((t + i - r) * n + r) % e;
@@ -3040,7 +3040,7 @@ function ci(e) {
 		};
 	};
 }
-function li(e) {
+function ci(e) {
 	if (!e || typeof e != "object") throw Error("expected valid options object");
 	for (let t of ["adjustScalarBytes", "powPminus2"]) {
 		let n = typeof e[t];
@@ -3048,106 +3048,106 @@ function li(e) {
 	}
 	return Object.freeze({ ...e });
 }
-function ui(e) {
-	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = li(e), o = n === "x25519";
+function li(e) {
+	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = ci(e), o = n === "x25519";
 	if (!o && n !== "x448") throw Error("invalid type");
-	let s = a || ri, c = o ? 255 : 448, l = ci(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? pr ** 254n : pr ** 447n, m = p + (o ? 8n * pr ** 251n - fr : 4n * pr ** 445n - fr) + fr, h = (e) => ii(e, t), g = _(d);
+	let s = a || ni, c = o ? 255 : 448, l = si(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? fr ** 254n : fr ** 447n, m = p + (o ? 8n * fr ** 251n - dr : 4n * fr ** 445n - dr) + dr, h = (e) => ri(e, t), g = _(d);
 	function _(e) {
-		return Qr(h(e), u);
+		return Zr(h(e), u);
 	}
-	let ee = o ? (fr << 255n) - fr : dr;
+	let ee = o ? (dr << 255n) - dr : ur;
 	function te(e) {
-		Yr(e, u, "uCoordinate");
-		let t = Zr(e);
+		Jr(e, u, "uCoordinate");
+		let t = Xr(e);
 		return o && (t &= ee), h(t);
 	}
 	function ne(e) {
-		return Zr(r($r(Yr(e, u, "scalar"))));
+		return Xr(r(Qr(Jr(e, u, "scalar"))));
 	}
 	let v = new Set(o ? [
+		ur,
 		dr,
-		fr,
-		t - fr,
+		t - dr,
 		325606250916557431795983626356110631294008115727848805560023387167927233504n,
 		39382357235489614581723060781553021112529911719440698176882885853963445705823n
 	] : [
+		ur,
 		dr,
-		fr,
-		t - fr
+		t - dr
 	]);
 	function y(e, t) {
 		let n = te(t);
 		if (v.has(n)) throw Error("invalid private or public key received");
-		let r = C(n, ne(e));
+		let r = w(n, ne(e));
 		if (r === 0n) throw Error("invalid private or public key received");
 		return _(r);
 	}
 	let b = h(d);
-	function re(e) {
-		let t = C(b, ne(e));
+	function x(e) {
+		let t = w(b, ne(e));
 		if (t === 0n) throw Error("invalid private or public key received");
 		return _(t);
 	}
-	let x = re, S = y;
-	function C(e, n) {
-		ni("u", e, dr, t), ni("scalar", n, p, m);
-		let r = n, a = e, o = fr, s = dr, u = e, d = fr, g = r ^ r >> fr;
+	let S = x, C = y;
+	function w(e, n) {
+		ti("u", e, ur, t), ti("scalar", n, p, m);
+		let r = n, a = e, o = dr, s = ur, u = e, d = dr, g = r ^ r >> dr;
 		for (let e = c - 1; e >= 0; e--) {
-			let n = si(t, g >> BigInt(e));
+			let n = oi(t, g >> BigInt(e));
 			({x_2: o, x_3: u} = l(n, o, u)), {x_2: s, x_3: d} = l(n, s, d);
 			let r = o + s, i = h(r * r), c = o - s, p = h(c * c), m = i - p, _ = u + d, ee = u - d, te = h(ee * r), ne = h(_ * c), v = te + ne, y = te - ne;
 			u = h(v * v), d = h(a * h(y * y)), o = h(i * p), s = h(m * (i + f * m));
 		}
-		let _ = si(t, r);
+		let _ = oi(t, r);
 		({x_2: o, x_3: u} = l(_, o, u)), {x_2: s, x_3: d} = l(_, s, d);
 		let ee = i(s);
 		return h(o * ee);
 	}
-	let ie = {
+	let re = {
 		secretKey: u,
 		publicKey: u,
 		seed: u
-	}, ae = (e) => (e === void 0 && (e = s(u)), Yr(e, ie.seed, "seed"), e), w = { randomSecretKey: ae };
+	}, ie = (e) => (e === void 0 && (e = s(u)), Jr(e, re.seed, "seed"), e), T = { randomSecretKey: ie };
 	return Object.freeze({
-		keygen: oi(ae, x),
-		getSharedSecret: S,
-		getPublicKey: x,
+		keygen: ai(ie, S),
+		getSharedSecret: C,
+		getPublicKey: S,
 		scalarMult: y,
-		scalarMultBase: re,
-		utils: w,
+		scalarMultBase: x,
+		utils: T,
 		GuBytes: g.slice(),
-		lengths: ie
+		lengths: re
 	});
 }
 // node_modules/@hpke/common/esm/src/curve/x25519.js
-var di = 1n, fi = 2n, pi = 3n, mi = 5n, hi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
-function gi(e) {
-	let t = 10n, n = 80n, r = hi, i = e * e % r * e % r, a = ai(ai(i, fi, r) * i % r, di, r) * e % r, o = ai(a, mi, r) * a % r, s = ai(o, t, r) * o % r, c = ai(s, 20n, r) * s % r, l = ai(c, 40n, r) * c % r;
+var ui = 1n, di = 2n, fi = 3n, pi = 5n, mi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
+function hi(e) {
+	let t = 10n, n = 80n, r = mi, i = e * e % r * e % r, a = ii(ii(i, di, r) * i % r, ui, r) * e % r, o = ii(a, pi, r) * a % r, s = ii(o, t, r) * o % r, c = ii(s, 20n, r) * s % r, l = ii(c, 40n, r) * c % r;
 	return {
-		pow_p_5_8: ai(ai(ai(ai(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, fi, r) * e % r,
+		pow_p_5_8: ii(ii(ii(ii(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, di, r) * e % r,
 		b2: i
 	};
 }
-function _i(e) {
+function gi(e) {
 	return e[0] &= 248, e[31] &= 127, e[31] |= 64, e;
 }
-var vi = /* @__PURE__ */ (() => {
-	let e = hi;
-	return ui({
+var _i = /* @__PURE__ */ (() => {
+	let e = mi;
+	return li({
 		P: e,
 		type: "x25519",
 		powPminus2: (t) => {
-			let { pow_p_5_8: n, b2: r } = gi(t);
-			return ii(ai(n, pi, e) * r, e);
+			let { pow_p_5_8: n, b2: r } = hi(t);
+			return ri(ii(n, fi, e) * r, e);
 		},
-		adjustScalarBytes: _i
+		adjustScalarBytes: gi
 	});
-})(), yi = /* @__PURE__ */ n({
-	createKem: () => bi,
-	derivePublicKey: () => xi
+})(), vi = /* @__PURE__ */ n({
+	createKem: () => yi,
+	derivePublicKey: () => bi
 });
-function bi() {
-	let e = new Dr(), t = new Ar(lr.DhkemX25519HkdfSha256, new Gr("X25519", 32, vi, e), e);
+function yi() {
+	let e = new Er(), t = new kr(cr.DhkemX25519HkdfSha256, new Wr("X25519", 32, _i, e), e);
 	return Object.assign(t, {
 		secretSize: 32,
 		encSize: 32,
@@ -3155,23 +3155,23 @@ function bi() {
 		privateKeySize: 32
 	});
 }
-var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, wi = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, Ti = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, Ei = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, Di = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, Oi = Ci - 1n, ki = Si({
-	p: Ci,
-	n: wi,
+var bi = async (e) => _i.getPublicKey(e), xi = Object.freeze, Si = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, Ci = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, wi = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, Ti = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, Ei = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, Di = Si - 1n, Oi = xi({
+	p: Si,
+	n: Ci,
 	h: 8n,
-	a: Oi,
-	d: Ti,
-	Gx: Ei,
-	Gy: Di
-}), Ai = 32, ji = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, Mi = (e, t, n = "") => {
-	if (ji(e) && (t === void 0 || e.length === t)) return e;
-	let r = ji(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
+	a: Di,
+	d: wi,
+	Gx: Ti,
+	Gy: Ei
+}), ki = 32, Ai = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, ji = (e, t, n = "") => {
+	if (Ai(e) && (t === void 0 || e.length === t)) return e;
+	let r = Ai(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
 	throw r ? RangeError(o) : TypeError(o);
-}, Ni = (e, t = "", n) => Uint8Array.from(Mi(e, n, t)), Pi = (e, t) => e.toString(16).padStart(t, "0"), Fi = (e) => {
+}, Mi = (e, t = "", n) => Uint8Array.from(ji(e, n, t)), Ni = (e, t) => e.toString(16).padStart(t, "0"), Pi = (e) => {
 	let t = "";
-	for (let n of Mi(e)) t += Pi(n, 2);
+	for (let n of ji(e)) t += Ni(n, 2);
 	return t;
-}, Ii = (e) => {
+}, Fi = (e) => {
 	let t = "hex invalid";
 	if (typeof e != "string") throw TypeError(t);
 	if (e.length % 2 || !/^[\da-f]*$/i.test(e)) throw RangeError(t);
@@ -3181,42 +3181,42 @@ var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 5789604461865
 		n[t] = ((i & 15) + (i >> 6) * 9) * 16 + (a & 15) + (a >> 6) * 9;
 	}
 	return n;
-}, Li = (...e) => {
+}, Ii = (...e) => {
 	let t = 0;
-	for (let n of e) t += Mi(n).length;
+	for (let n of e) t += ji(n).length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
-}, Ri = (e = Ai) => {
+}, Li = (e = ki) => {
 	let t = globalThis?.crypto;
 	if (typeof t?.getRandomValues != "function") throw Error("crypto.getRandomValues must be defined, consider polyfill");
 	return t.getRandomValues(new Uint8Array(e));
-}, zi = (e, t, n, r = "bad number: out of range") => {
+}, Ri = (e, t, n, r = "bad number: out of range") => {
 	if (typeof e != "bigint") throw TypeError(r);
 	if (t <= e && e < n) return e;
 	throw RangeError(r);
-}, k = (e, t = Ci) => (e %= t) >= 0n ? e : t + e, Bi = (1n << 255n) - 1n, A = (e) => {
+}, A = (e, t = Si) => (e %= t) >= 0n ? e : t + e, zi = (1n << 255n) - 1n, j = (e) => {
 	if (e < 0n) throw RangeError("negative coordinate");
-	let t = (e >> 255n) * 19n + (e & Bi);
-	return t = (t >> 255n) * 19n + (t & Bi), t % Ci;
-}, Vi = (e) => k(e, wi), Hi = (e, t) => {
+	let t = (e >> 255n) * 19n + (e & zi);
+	return t = (t >> 255n) * 19n + (t & zi), t % Si;
+}, Bi = (e) => A(e, Ci), Vi = (e, t) => {
 	if (e === 0n) throw Error("invert: expected non-zero number");
 	if (t <= 1n) throw Error("invert: expected modulus > 1, got " + t);
-	let n = k(e, t), r = t, i = 0n, a = 1n;
+	let n = A(e, t), r = t, i = 0n, a = 1n;
 	for (; n !== 0n;) {
 		let e = r / n, t = r - n * e, o = i - a * e;
 		r = n, n = t, i = a, a = o;
 	}
 	if (r !== 1n) throw Error("invert: does not exist");
-	return k(i, t);
-}, Ui = (e) => {
-	let t = fa[e];
+	return A(i, t);
+}, Hi = (e) => {
+	let t = da[e];
 	if (typeof t != "function") throw Error("hashes." + e + " not set");
 	return t;
-}, Wi = async (e, ...t) => Mi(await Ui(e)(Li(...t)), 64, "digest"), Gi = (e) => {
-	if (e instanceof qi) return e;
+}, Ui = async (e, ...t) => ji(await Hi(e)(Ii(...t)), 64, "digest"), Wi = (e) => {
+	if (e instanceof Ki) return e;
 	throw TypeError("Point expected");
-}, Ki = 2n ** 256n, qi = class e {
+}, Gi = 2n ** 256n, Ki = class e {
 	static BASE;
 	static ZERO;
 	X;
@@ -3224,28 +3224,28 @@ var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 5789604461865
 	Z;
 	T;
 	constructor(e, t, n, r) {
-		let i = Ki;
-		this.X = zi(e, 0n, i), this.Y = zi(t, 0n, i), this.Z = zi(n, 1n, i), this.T = zi(r, 0n, i), Si(this);
+		let i = Gi;
+		this.X = Ri(e, 0n, i), this.Y = Ri(t, 0n, i), this.Z = Ri(n, 1n, i), this.T = Ri(r, 0n, i), xi(this);
 	}
 	static CURVE() {
-		return ki;
+		return Oi;
 	}
 	static fromAffine(t) {
-		return new e(t.x, t.y, 1n, A(t.x * t.y));
+		return new e(t.x, t.y, 1n, j(t.x * t.y));
 	}
 	static fromBytes(t, n = !1) {
-		let r = Ni(t, "point", Ai), i = r[31];
+		let r = Mi(t, "point", ki), i = r[31];
 		r[31] = i & -129;
-		let a = Zi(r);
-		n || zi(a, 0n, Ci);
-		let o = A(a * a), { isValid: s, value: c } = ta(k(o - 1n), A(Ti * o + 1n));
+		let a = Xi(r);
+		n || Ri(a, 0n, Si);
+		let o = j(a * a), { isValid: s, value: c } = ea(A(o - 1n), j(wi * o + 1n));
 		if (!s) throw Error("bad point: y not sqrt");
 		let l = !!(i & 128);
 		if (!n && c === 0n && l) throw Error("bad point: x==0, isLastByteOdd");
-		return l !== !!(c & 1n) && (c = k(-c)), new e(c, a, 1n, A(c * a));
+		return l !== !!(c & 1n) && (c = A(-c)), new e(c, a, 1n, j(c * a));
 	}
 	static fromHex(t, n) {
-		return e.fromBytes(Ii(t), n);
+		return e.fromBytes(Fi(t), n);
 	}
 	get x() {
 		return this.toAffine().x;
@@ -3254,39 +3254,39 @@ var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 5789604461865
 		return this.toAffine().y;
 	}
 	assertValidity() {
-		let e = Oi, t = Ti, n = this;
+		let e = Di, t = wi, n = this;
 		if (n.is0()) throw Error("bad point: ZERO");
-		let { X: r, Y: i, Z: a, T: o } = n, s = A(r * r), c = A(i * i), l = A(a * a), u = A(l * l);
-		if (A(l * (A(s * e) + c)) !== k(u + A(t * A(s * c)))) throw Error("bad point: equation left != right (1)");
-		if (A(r * i) !== A(a * o)) throw Error("bad point: equation left != right (2)");
+		let { X: r, Y: i, Z: a, T: o } = n, s = j(r * r), c = j(i * i), l = j(a * a), u = j(l * l);
+		if (j(l * (j(s * e) + c)) !== A(u + j(t * j(s * c)))) throw Error("bad point: equation left != right (1)");
+		if (j(r * i) !== j(a * o)) throw Error("bad point: equation left != right (2)");
 		return this;
 	}
 	equals(e) {
-		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Gi(e);
-		return A(t * o) === A(i * r) && A(n * o) === A(a * r);
+		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Wi(e);
+		return j(t * o) === j(i * r) && j(n * o) === j(a * r);
 	}
 	is0() {
-		return this.equals(Yi);
+		return this.equals(Ji);
 	}
 	negate() {
-		return new e(k(-this.X), this.Y, this.Z, k(-this.T));
+		return new e(A(-this.X), this.Y, this.Z, A(-this.T));
 	}
 	double() {
-		let { X: t, Y: n, Z: r } = this, i = Oi, a = A(t * t), o = A(n * n), s = A(2n * r * r), c = A(i * a), l = k(t + n), u = k(A(l * l) - a - o), d = k(c + o), f = k(d - s), p = k(c - o), m = A(u * f), h = A(d * p), g = A(u * p), _ = A(f * d);
+		let { X: t, Y: n, Z: r } = this, i = Di, a = j(t * t), o = j(n * n), s = j(2n * r * r), c = j(i * a), l = A(t + n), u = A(j(l * l) - a - o), d = A(c + o), f = A(d - s), p = A(c - o), m = j(u * f), h = j(d * p), g = j(u * p), _ = j(f * d);
 		return new e(m, h, _, g);
 	}
 	add(t) {
-		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Gi(t), u = Oi, d = Ti, f = A(n * o), p = A(r * s), m = A(A(a * d) * l), h = A(i * c), g = k(A(k(n + r) * k(o + s)) - f - p), _ = k(h - m), ee = k(h + m), te = k(p - A(u * f)), ne = A(g * _), v = A(ee * te), y = A(g * te), b = A(_ * ee);
+		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Wi(t), u = Di, d = wi, f = j(n * o), p = j(r * s), m = j(j(a * d) * l), h = j(i * c), g = A(j(A(n + r) * A(o + s)) - f - p), _ = A(h - m), ee = A(h + m), te = A(p - j(u * f)), ne = j(g * _), v = j(ee * te), y = j(g * te), b = j(_ * ee);
 		return new e(ne, v, b, y);
 	}
 	subtract(e) {
-		return this.add(Gi(e).negate());
+		return this.add(Wi(e).negate());
 	}
 	multiply(e, t = !0) {
-		if (!t && e === 0n || (zi(e, 1n, wi), !t && this.is0())) return Yi;
+		if (!t && e === 0n || (Ri(e, 1n, Ci), !t && this.is0())) return Ji;
 		if (e === 1n) return this;
-		if (this.equals(Ji)) return va(e).p;
-		let n = Yi, r = Ji, i = this;
+		if (this.equals(qi)) return _a(e).p;
+		let n = Ji, r = qi, i = this;
 		for (let a = 0; t ? a < 256 : e > 0n; a++) e & 1n ? n = n.add(i) : t && (r = r.add(i)), i = i.double(), e >>= 1n;
 		return n;
 	}
@@ -3295,23 +3295,23 @@ var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 5789604461865
 	}
 	toAffine() {
 		let { X: e, Y: t, Z: n } = this;
-		if (this.equals(Yi)) return {
+		if (this.equals(Ji)) return {
 			x: 0n,
 			y: 1n
 		};
-		let r = Hi(n, Ci);
-		if (A(n * r) !== 1n) throw Error("invalid inverse");
+		let r = Vi(n, Si);
+		if (j(n * r) !== 1n) throw Error("invalid inverse");
 		return {
-			x: A(e * r),
-			y: A(t * r)
+			x: j(e * r),
+			y: j(t * r)
 		};
 	}
 	toBytes() {
-		let { x: e, y: t } = this.toAffine(), n = Xi(t);
+		let { x: e, y: t } = this.toAffine(), n = Yi(t);
 		return n[31] |= e & 1n ? 128 : 0, n;
 	}
 	toHex() {
-		return Fi(this.toBytes());
+		return Pi(this.toBytes());
 	}
 	clearCofactor() {
 		return this.multiply(8n, !1);
@@ -3320,27 +3320,27 @@ var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 5789604461865
 		return this.clearCofactor().is0();
 	}
 	isTorsionFree() {
-		return this.multiply(wi / 2n, !1).double().add(this).is0();
+		return this.multiply(Ci / 2n, !1).double().add(this).is0();
 	}
-}, Ji = new qi(Ei, Di, 1n, k(Ei * Di)), Yi = new qi(0n, 1n, 1n, 0n);
-qi.BASE = Ji, qi.ZERO = Yi;
-var Xi = (e) => Ii(Pi(zi(e, 0n, Ki), 64)).reverse(), Zi = (e) => BigInt("0x" + Fi(Uint8Array.from(Mi(e)).reverse())), Qi = (e, t) => {
+}, qi = new Ki(Ti, Ei, 1n, A(Ti * Ei)), Ji = new Ki(0n, 1n, 1n, 0n);
+Ki.BASE = qi, Ki.ZERO = Ji;
+var Yi = (e) => Fi(Ni(Ri(e, 0n, Gi), 64)).reverse(), Xi = (e) => BigInt("0x" + Pi(Uint8Array.from(ji(e)).reverse())), Zi = (e, t) => {
 	let n = e;
-	for (; t-- > 0;) n = A(n * n);
+	for (; t-- > 0;) n = j(n * n);
 	return n;
-}, $i = (e) => {
-	let t = A(A(e * e) * e), n = A(Qi(A(Qi(t, 2) * t), 1) * e), r = A(Qi(n, 5) * n), i = A(Qi(r, 10) * r), a = A(Qi(i, 20) * i), o = A(Qi(a, 40) * a);
-	return A(Qi(A(Qi(A(Qi(A(Qi(o, 80) * o), 80) * o), 10) * r), 2) * e);
-}, ea = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, ta = (e, t) => {
-	let n = A(t * A(t * t)), r = A(e * A(n * $i(A(e * A(A(n * n) * t))))), i = A(t * A(r * r)), a = r, o = A(r * ea), s = i === e, c = i === k(-e), l = i === k(-e * ea);
-	return s && (r = a), (c || l) && (r = o), (k(r) & 1n) == 1n && (r = k(-r)), {
+}, Qi = (e) => {
+	let t = j(j(e * e) * e), n = j(Zi(j(Zi(t, 2) * t), 1) * e), r = j(Zi(n, 5) * n), i = j(Zi(r, 10) * r), a = j(Zi(i, 20) * i), o = j(Zi(a, 40) * a);
+	return j(Zi(j(Zi(j(Zi(j(Zi(o, 80) * o), 80) * o), 10) * r), 2) * e);
+}, $i = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, ea = (e, t) => {
+	let n = j(t * j(t * t)), r = j(e * j(n * Qi(j(e * j(j(n * n) * t))))), i = j(t * j(r * r)), a = r, o = j(r * $i), s = i === e, c = i === A(-e), l = i === A(-e * $i);
+	return s && (r = a), (c || l) && (r = o), (A(r) & 1n) == 1n && (r = A(-r)), {
 		isValid: s || c,
 		value: r
 	};
-}, na = (e) => Vi(Zi(e)), ra = (e) => {
-	let t = Ni(e), n = t.slice(0, 32);
+}, ta = (e) => Bi(Xi(e)), na = (e) => {
+	let t = Mi(e), n = t.slice(0, 32);
 	n[0] &= 248, n[31] &= 127, n[31] |= 64;
-	let r = t.slice(32), i = na(n), a = Ji.multiply(i);
+	let r = t.slice(32), i = ta(n), a = qi.multiply(i);
 	return {
 		head: n,
 		prefix: r,
@@ -3348,77 +3348,77 @@ var Xi = (e) => Ii(Pi(zi(e, 0n, Ki), 64)).reverse(), Zi = (e) => BigInt("0x" + F
 		point: a,
 		pointBytes: a.toBytes()
 	};
-}, ia = (e) => Wi("sha512Async", Mi(e, Ai, "secretKey")).then(ra), aa = (e) => ia(e).then((e) => e.pointBytes), oa = async (e) => e[1](await Wi("sha512Async", e[0])), sa = (e, t, n) => {
-	let { pointBytes: r, scalar: i } = e, a = na(t), o = Ji.multiply(a).toBytes();
-	return [Li(o, r, n), (e) => {
-		let t = Vi(a + na(e) * i);
-		return Mi(Li(o, Xi(t)), 64);
+}, ra = (e) => Ui("sha512Async", ji(e, ki, "secretKey")).then(na), ia = (e) => ra(e).then((e) => e.pointBytes), aa = async (e) => e[1](await Ui("sha512Async", e[0])), oa = (e, t, n) => {
+	let { pointBytes: r, scalar: i } = e, a = ta(t), o = qi.multiply(a).toBytes();
+	return [Ii(o, r, n), (e) => {
+		let t = Bi(a + ta(e) * i);
+		return ji(Ii(o, Yi(t)), 64);
 	}];
-}, ca = async (e, t) => {
-	let n = Ni(e, "message"), r = await ia(t);
-	return oa(sa(r, await Wi("sha512Async", r.prefix, n), n));
-}, la = (e) => {
+}, sa = async (e, t) => {
+	let n = Mi(e, "message"), r = await ra(t);
+	return aa(oa(r, await Ui("sha512Async", r.prefix, n), n));
+}, ca = (e) => {
 	if (typeof e != "object" || !e) throw TypeError("expected valid options object");
 	return e.zip215 ?? !0;
-}, ua = (e, t, n, r) => {
-	e = Mi(e, 64, "signature"), t = Mi(t, void 0, "message"), n = Mi(n, Ai, "publicKey");
-	let i = la(r), a = e.subarray(0, Ai), o = Zi(e.subarray(Ai, 64)), s, c, l, u = Uint8Array.of(), d = !1;
+}, la = (e, t, n, r) => {
+	e = ji(e, 64, "signature"), t = ji(t, void 0, "message"), n = ji(n, ki, "publicKey");
+	let i = ca(r), a = e.subarray(0, ki), o = Xi(e.subarray(ki, 64)), s, c, l, u = Uint8Array.of(), d = !1;
 	try {
-		s = qi.fromBytes(n, i), c = qi.fromBytes(a, i), l = Ji.multiply(o, !1), u = Li(a, n, t), d = !0;
+		s = Ki.fromBytes(n, i), c = Ki.fromBytes(a, i), l = qi.multiply(o, !1), u = Ii(a, n, t), d = !0;
 	} catch {}
 	return [u, (e) => {
 		if (!d || !i && s.isSmallOrder()) return !1;
-		let t = na(e);
+		let t = ta(e);
 		return c.add(s.multiply(t, !1)).subtract(l).clearCofactor().is0();
 	}];
-}, da = async (e, t, n, r = {}) => oa(ua(e, t, n, r)), fa = {
+}, ua = async (e, t, n, r = {}) => aa(la(e, t, n, r)), da = {
 	sha512Async: async (e) => {
 		let t = globalThis?.crypto?.subtle;
 		if (!t) throw Error("crypto.subtle must be defined, consider polyfill");
-		return new Uint8Array(await t.digest("SHA-512", Li(e)));
+		return new Uint8Array(await t.digest("SHA-512", Ii(e)));
 	},
 	sha512: void 0
-}, pa = (e) => Mi(e === void 0 ? Ri() : e, Ai, "seed"), ma = async (e) => {
-	let t = pa(e);
+}, fa = (e) => ji(e === void 0 ? Li() : e, ki, "seed"), pa = async (e) => {
+	let t = fa(e);
 	return {
 		secretKey: t,
-		publicKey: await aa(t)
+		publicKey: await ia(t)
 	};
-}, ha = () => {
-	let e = [], t = Ji, n;
+}, ma = () => {
+	let e = [], t = qi, n;
 	for (let r = 0; r < 33; r++) {
 		n = t, e.push(n);
 		for (let r = 1; r < 128; r++) n = n.add(t), e.push(n);
 		t = n.double();
 	}
 	return e;
-}, ga = void 0, _a = (e, t) => {
+}, ha = void 0, ga = (e, t) => {
 	let n = t.negate();
 	return e ? n : t;
-}, va = (e) => {
-	let t = ga ||= ha(), n = Yi, r = Ji;
+}, _a = (e) => {
+	let t = ha ||= ma(), n = Ji, r = qi;
 	for (let i = 0; i < 33; i++) {
 		let a = Number(e & 255n);
 		e >>= 8n, a > 128 && (a -= 256, e += 1n);
 		let o = i * 128, s = o + Math.abs(a) - 1, c = i % 2 != 0, l = a < 0;
-		a === 0 ? r = r.add(_a(c, t[o])) : n = n.add(_a(l, t[s]));
+		a === 0 ? r = r.add(ga(c, t[o])) : n = n.add(ga(l, t[s]));
 	}
 	if (e !== 0n) throw Error("invalid wnaf");
 	return {
 		p: n,
 		f: r
 	};
-}, ya = /* @__PURE__ */ n({ ed25519: () => ba }), ba = {
+}, va = /* @__PURE__ */ n({ ed25519: () => ya }), ya = {
 	async keygen() {
-		let { publicKey: e, secretKey: t } = await ma();
+		let { publicKey: e, secretKey: t } = await pa();
 		return {
 			publicKey: e,
 			signKey: t
 		};
 	},
-	sign: (e, t) => ca(t, e),
-	verify: (e, t, n) => da(n, t, e, { zip215: !1 })
-}, xa = (e) => e, Sa = {
+	sign: (e, t) => sa(t, e),
+	verify: (e, t, n) => ua(n, t, e, { zip215: !1 })
+}, ba = (e) => e, xa = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -3427,22 +3427,22 @@ var Xi = (e) => Ii(Pi(zi(e, 0n, Ki), 64)).reverse(), Zi = (e) => BigInt("0x" + F
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", xa(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, xa(t)));
+		let n = await crypto.subtle.importKey("pkcs8", ba(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, ba(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", xa(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, xa(n), xa(t));
+		let r = await crypto.subtle.importKey("raw", ba(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, ba(n), ba(t));
 	}
-}, Ca;
+}, Sa;
+async function Ca() {
+	let { publicKey: e, signKey: t } = await xa.keygen();
+	return xa.verify(e, e, await xa.sign(t, e));
+}
 async function wa() {
-	let { publicKey: e, signKey: t } = await Sa.keygen();
-	return Sa.verify(e, e, await Sa.sign(t, e));
+	return Sa ??= Ca().catch(() => !1), await Sa ? xa : (await va).ed25519;
 }
-async function Ta() {
-	return Ca ??= wa().catch(() => !1), await Ca ? Sa : (await ya).ed25519;
-}
-var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
+var Ta = async (...e) => (await wa()).verify(...e), Ea = class extends or {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -3454,25 +3454,25 @@ var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = O(e);
+		}), this._rawKey = k(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: O(e),
-			additionalData: O(n)
+			iv: k(e),
+			additionalData: k(n)
 		};
-		return await this._api.encrypt(r, this._key, O(t));
+		return await this._api.encrypt(r, this._key, k(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: O(e),
-			additionalData: O(n)
+			iv: k(e),
+			additionalData: k(n)
 		};
-		return await this._api.decrypt(r, this._key, O(t));
+		return await this._api.decrypt(r, this._key, k(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -3481,15 +3481,15 @@ var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Kr);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Gr);
 	}
-}, Oa = class {
+}, Da = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ur.Aes128Gcm
+			value: lr.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3508,15 +3508,15 @@ var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
 		});
 	}
 	createEncryptionContext(e) {
-		return new Da(e);
+		return new Ea(e);
 	}
-}, ka = class extends Oa {
+}, Oa = class extends Da {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ur.Aes256Gcm
+			value: lr.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3534,13 +3534,13 @@ var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
 			value: 16
 		});
 	}
-}, Aa = class {
+}, ka = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ur.ExportOnly
+			value: lr.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3559,21 +3559,21 @@ var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new rr("Export only");
+		throw new nr("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function ja() {
+function Aa() {
 	return new Promise((e, t) => {
-		t(new rr("Not supported"));
+		t(new nr("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var Ma = new Uint8Array([
+var ja = new Uint8Array([
 	115,
 	101,
 	99
-]), Na = class {
+]), Ma = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -3593,21 +3593,21 @@ var Ma = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await ja();
+		return await Aa();
 	}
 	async open(e, t) {
-		return await ja();
+		return await Aa();
 	}
 	async export(e, t) {
-		let n = O(e);
-		if (n.byteLength > 8192) throw new qn("Too long exporter context");
+		let n = k(e);
+		if (n.byteLength > 8192) throw new Kn("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, Ma, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, ja, new Uint8Array(n), t);
 		} catch (e) {
-			throw new Qn(e);
+			throw new Zn(e);
 		}
 	}
-}, Pa = class extends Na {}, Fa = class extends Na {
+}, Na = class extends Ma {}, Pa = class extends Ma {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -3616,7 +3616,7 @@ var Ma = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, Ia = class extends Na {
+}, Fa = class extends Ma {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -3653,86 +3653,53 @@ var Ma = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = _r(e.seq, e.baseNonce.byteLength);
-		return Cr(e.baseNonce, t).buffer;
+		let t = gr(e.seq, e.baseNonce.byteLength);
+		return Sr(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new tr("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new er("Message limit reached");
 		e.seq += 1;
 	}
-}, La = function(e, t, n, r) {
+}, Ia = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ra = function(e, t, n, r, i) {
+}, La = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, za, Ba = class {
+}, Ra, za = class {
 	constructor() {
-		za.set(this, Promise.resolve());
+		Ra.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = La(this, za, "f");
-		return Ra(this, za, t, "f"), await n, e;
+		}), n = Ia(this, Ra, "f");
+		return La(this, Ra, t, "f"), await n, e;
 	}
 };
-za = /* @__PURE__ */ new WeakMap();
+Ra = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var Va = function(e, t, n, r) {
+var Ba = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ha = function(e, t, n, r, i) {
+}, Va = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Ua, Wa = class extends Ia {
+}, Ha, Ua = class extends Fa {
 	constructor() {
-		super(...arguments), Ua.set(this, void 0);
+		super(...arguments), Ha.set(this, void 0);
 	}
-	async open(e, t = D.buffer) {
-		Ha(this, Ua, Va(this, Ua, "f") ?? new Ba(), "f");
-		let n = await Va(this, Ua, "f").lock(), r;
+	async open(e, t = O.buffer) {
+		Va(this, Ha, Ba(this, Ha, "f") ?? new za(), "f");
+		let n = await Ba(this, Ha, "f").lock(), r;
 		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), O(e), O(t));
-		} catch (e) {
-			throw new er(e);
-		} finally {
-			n();
-		}
-		return this.incrementSeq(this._ctx), r;
-	}
-};
-Ua = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/senderContext.js
-var Ga = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ka = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, qa, Ja = class extends Ia {
-	constructor(e, t, n, r) {
-		super(e, t, n), Object.defineProperty(this, "enc", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), qa.set(this, void 0), this.enc = r;
-	}
-	async seal(e, t = D.buffer) {
-		Ka(this, qa, Ga(this, qa, "f") ?? new Ba(), "f");
-		let n = await Ga(this, qa, "f").lock(), r;
-		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), O(e), O(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), k(e), k(t));
 		} catch (e) {
 			throw new $n(e);
 		} finally {
@@ -3741,9 +3708,42 @@ var Ga = function(e, t, n, r) {
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-qa = /* @__PURE__ */ new WeakMap();
+Ha = /* @__PURE__ */ new WeakMap();
+// node_modules/@hpke/core/esm/src/senderContext.js
+var Wa = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, Ga = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, Ka, qa = class extends Fa {
+	constructor(e, t, n, r) {
+		super(e, t, n), Object.defineProperty(this, "enc", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Ka.set(this, void 0), this.enc = r;
+	}
+	async seal(e, t = O.buffer) {
+		Ga(this, Ka, Wa(this, Ka, "f") ?? new za(), "f");
+		let n = await Wa(this, Ka, "f").lock(), r;
+		try {
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), k(e), k(t));
+		} catch (e) {
+			throw new Qn(e);
+		} finally {
+			n();
+		}
+		return this.incrementSeq(this._ctx), r;
+	}
+};
+Ka = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var Ya = new Uint8Array([
+var Ja = new Uint8Array([
 	98,
 	97,
 	115,
@@ -3754,11 +3754,11 @@ var Ya = new Uint8Array([
 	110,
 	99,
 	101
-]), Xa = new Uint8Array([
+]), Ya = new Uint8Array([
 	101,
 	120,
 	112
-]), Za = new Uint8Array([
+]), Xa = new Uint8Array([
 	105,
 	110,
 	102,
@@ -3768,11 +3768,11 @@ var Ya = new Uint8Array([
 	97,
 	115,
 	104
-]), Qa = new Uint8Array([
+]), Za = new Uint8Array([
 	107,
 	101,
 	121
-]), $a = new Uint8Array([
+]), Qa = new Uint8Array([
 	112,
 	115,
 	107,
@@ -3784,14 +3784,14 @@ var Ya = new Uint8Array([
 	97,
 	115,
 	104
-]), eo = new Uint8Array([
+]), $a = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), to = new Uint8Array([
+]), eo = new Uint8Array([
 	72,
 	80,
 	75,
@@ -3802,7 +3802,7 @@ var Ya = new Uint8Array([
 	0,
 	0,
 	0
-]), no = class extends sr {
+]), to = class extends or {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -3824,10 +3824,10 @@ var Ya = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new qn("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new qn("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new qn("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(to), this._suiteId.set(_r(this._kem.id, 2), 4), this._suiteId.set(_r(this._kdf.id, 2), 6), this._suiteId.set(_r(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new Kn("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new Kn("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Kn("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(eo), this._suiteId.set(gr(this._kem.id, 2), 4), this._suiteId.set(gr(this._kdf.id, 2), 6), this._suiteId.set(gr(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -3841,32 +3841,32 @@ var Ya = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? cr.Base : cr.Auth : e.senderKey === void 0 ? cr.Psk : cr.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? sr.Base : sr.Auth : e.senderKey === void 0 ? sr.Psk : sr.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? cr.Base : cr.Auth : e.senderPublicKey === void 0 ? cr.Psk : cr.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? sr.Base : sr.Auth : e.senderPublicKey === void 0 ? sr.Psk : sr.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = D.buffer) {
+	async seal(e, t, n = O.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = D.buffer) {
+	async open(e, t, n = O.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? D : Tr(n.psk.id), i = await this._kdf.labeledExtract(D, $a, r), a = n.info === void 0 ? D : Tr(n.info), o = await this._kdf.labeledExtract(D, Za, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? O : wr(n.psk.id), i = await this._kdf.labeledExtract(O, Qa, r), a = n.info === void 0 ? O : wr(n.info), o = await this._kdf.labeledExtract(O, Xa, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? D : Tr(n.psk.key), l = this._kdf.buildLabeledIkm(eo, c), u = this._kdf.buildLabeledInfo(Xa, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === ur.ExportOnly) return {
+		let c = n.psk === void 0 ? O : wr(n.psk.key), l = this._kdf.buildLabeledIkm($a, c), u = this._kdf.buildLabeledInfo(Ya, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === lr.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(Qa, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Ya, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(Za, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Ja, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -3877,28 +3877,28 @@ var Ya = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new Fa(this._api, this._kdf, i.exporterSecret, n) : new Ja(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new Pa(this._api, this._kdf, i.exporterSecret, n) : new qa(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new Pa(this._api, this._kdf, r.exporterSecret) : new Wa(this._api, this._kdf, r);
+		return r.key === void 0 ? new Na(this._api, this._kdf, r.exporterSecret) : new Ua(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new qn("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Kn("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new qn("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new qn("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new qn("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new Kn("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new Kn("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new Kn("Too long psk.id");
 		}
 	}
-}, ro = class extends Ar {
+}, no = class extends kr {
 	constructor() {
-		let e = new Dr(), t = new Ur(lr.DhkemP256HkdfSha256, e);
-		super(lr.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new Er(), t = new Hr(cr.DhkemP256HkdfSha256, e);
+		super(cr.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: lr.DhkemP256HkdfSha256
+			value: cr.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3921,7 +3921,7 @@ var Ya = new Uint8Array([
 			value: 32
 		});
 	}
-}, io = class extends no {}, ao = class extends ro {}, oo = class extends Dr {}, so = "X25519", co = new Uint8Array([
+}, ro = class extends to {}, io = class extends no {}, ao = class extends Er {}, oo = "X25519", so = new Uint8Array([
 	48,
 	46,
 	2,
@@ -3938,10 +3938,10 @@ var Ya = new Uint8Array([
 	34,
 	4,
 	32
-]), lo = /* @__PURE__ */ (() => {
+]), co = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), uo = class extends sr {
+})(), lo = class extends or {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -3973,22 +3973,22 @@ var Ya = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: so }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = co;
+		}), this._alg = { name: oo }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = so;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new Jn(e);
+			throw new qn(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(O(e), !0);
+			return await this._importRawKey(k(e), !0);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Jn(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -3996,17 +3996,17 @@ var Ya = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return yr(t.d).buffer;
+			return vr(t.d).buffer;
 		} catch (e) {
-			throw new Jn(e);
+			throw new qn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(O(e), !1);
+			return await this._importRawKey(k(e), !1);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Jn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -4016,27 +4016,27 @@ var Ya = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Jn(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(so, !0, jr);
+			return await this._api.generateKey(oo, !0, Ar);
 		} catch (e) {
-			throw new rr(e);
+			throw new nr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = O(e), n = await this._hkdf.labeledExtract(D, Mr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Nr, D, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = k(e), n = await this._hkdf.labeledExtract(O, jr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Mr, O, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new nr(e);
+			throw new tr(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -4046,13 +4046,13 @@ var Ya = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", lo.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: so,
+				let t = await this._api.importKey("raw", co.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: oo,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new Yn(e);
+				throw new Jn(e);
 			}
 		}
 	}
@@ -4060,11 +4060,11 @@ var Ya = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: so,
+				name: oo,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new Jn(e);
+			throw new qn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -4074,26 +4074,26 @@ var Ya = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== so) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== oo) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, jr);
+		return await this._api.importKey("jwk", e, this._alg, !0, Ar);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, jr);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Ar);
 	}
-}, fo = class extends Ar {
+}, uo = class extends kr {
 	constructor() {
-		let e = new Dr();
-		super(lr.DhkemX25519HkdfSha256, new uo(e), e), Object.defineProperty(this, "id", {
+		let e = new Er();
+		super(cr.DhkemX25519HkdfSha256, new lo(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: lr.DhkemX25519HkdfSha256
+			value: cr.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -4118,26 +4118,26 @@ var Ya = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function j(e) {
+function M(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function po(e) {
+function fo(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function mo(e) {
+function po(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function ho(e) {
+function mo(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -4145,102 +4145,102 @@ function ho(e) {
 		return n;
 	}
 }
-function go(e, t) {
+function ho(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function _o(e) {
+function go(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function vo(e, t) {
+function _o(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, po(n));
+			let r = await e.digest(t, fo(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await yo(n, t), po(r));
+			let i = await e.sign("HMAC", await vo(n, t), fo(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await yo(n, t), po(r), po(i));
+			return e.verify("HMAC", await vo(n, t), fo(r), fo(i));
 		}
 	};
 }
-function yo(e, t) {
-	return crypto.subtle.importKey("raw", po(e), {
+function vo(e, t) {
+	return crypto.subtle.importKey("raw", fo(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function bo(e) {
+function yo(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(j(t), j(n));
+			let r = await e.extract(M(t), M(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(j(t), j(n), r);
+			let i = await e.expand(M(t), M(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var xo = { randomBytes(e) {
+var bo = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, So = class extends Error {
+} }, xo = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, M = class extends So {
+}, N = class extends xo {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, Co = class extends So {
+}, So = class extends xo {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, wo = class extends So {
+}, Co = class extends xo {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, To = class extends So {
+}, wo = class extends xo {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, Eo = class extends So {
+}, To = class extends xo {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, N = class extends So {
+}, P = class extends xo {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function Do(e, t, n) {
+async function Eo(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: j(t),
-					info: j(i)
-				}, j(r), a ? j(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: M(t),
+					info: M(i)
+				}, M(r), a ? M(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new Eo(`${e}`);
+				throw new To(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: j(r)
-			}, j(t), i ? j(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: M(r)
+			}, M(t), i ? M(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -4249,38 +4249,38 @@ async function Do(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: j(i)
+				info: M(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(j(t), r))
+				secret: new Uint8Array(await a.export(M(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: j(a),
-					enc: j(r)
+					info: M(a),
+					enc: M(r)
 				});
-				return new Uint8Array(await o.export(j(t), i));
+				return new Uint8Array(await o.export(M(t), i));
 			} catch (e) {
-				throw new Eo(`${e}`);
+				throw new To(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Oo(t) : t;
-				return await n.kem.deserializePrivateKey(j(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Do(t) : t;
+				return await n.kem.deserializePrivateKey(M(r));
 			} catch (e) {
-				throw new Eo(`${e}`);
+				throw new To(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(j(e));
+				return await n.kem.deserializePublicKey(M(e));
 			} catch (e) {
-				throw new Eo(`${e}`);
+				throw new To(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -4296,11 +4296,11 @@ async function Do(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new Eo(`${e}`);
+				throw new To(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(j(e));
+			let t = await n.kem.deriveKeyPair(M(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -4317,34 +4317,34 @@ async function Do(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function Oo(e) {
+function Do(e) {
 	let t = 66 - e.byteLength;
-	return go(new Uint8Array(t), e);
+	return ho(new Uint8Array(t), e);
 }
 // src/lib/e2ee/suite.ts
-var ko = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Ao = (e) => e, jo = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", Ao(t), "AES-GCM", !1, [e]), o = {
+var Oo = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", ko = (e) => e, Ao = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", ko(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: Ao(n),
-		additionalData: Ao(r)
+		iv: ko(n),
+		additionalData: ko(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, Ao(i)));
-}, Mo = {
-	encrypt: jo("encrypt"),
-	decrypt: jo("decrypt")
-}, No = y(v("HPKE-v1KEM"), b(32, 2));
-function Po(e) {
+	return new Uint8Array(await crypto.subtle[e](o, a, ko(i)));
+}, jo = {
+	encrypt: Ao("encrypt"),
+	decrypt: Ao("decrypt")
+}, Mo = y(v("HPKE-v1KEM"), b(32, 2));
+function No(e) {
 	let t = /* @__PURE__ */ new WeakMap();
 	return {
 		...e,
 		async deriveKeyPair(n) {
-			let r = await e.deriveKeyPair(n), i = y(No, v("dkp_prk"), n);
+			let r = await e.deriveKeyPair(n), i = y(Mo, v("dkp_prk"), n);
 			return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
 		},
 		async exportPrivateKey(n) {
 			let r = t.get(n);
 			if (!r) return e.exportPrivateKey(n);
-			let i = y(b(32, 2), No, v("sk"));
+			let i = y(b(32, 2), Mo, v("sk"));
 			return new Uint8Array(await crypto.subtle.deriveBits({
 				name: "HKDF",
 				hash: "SHA-256",
@@ -4354,66 +4354,66 @@ function Po(e) {
 		}
 	};
 }
-var Fo = {
-	createKem: () => new fo(),
+var Po = {
+	createKem: () => new uo(),
 	async derivePublicKey(e) {
-		let t = new fo(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
+		let t = new uo(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
 		return new Uint8Array(await crypto.subtle.deriveBits({
 			name: "X25519",
 			public: n
 		}, await t.deserializePrivateKey(e), 256));
 	}
-}, Io;
-async function Lo() {
-	let e = Fo.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await Fo.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
+}, Fo;
+async function Io() {
+	let e = Po.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await Po.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
 	return await e.deriveKeyPair(r), r.join() === new Uint8Array(await e.serializePublicKey(n)).join();
 }
-async function Ro() {
-	return Io ??= Lo().catch(() => !1), await Io ? Fo : yi;
+async function Lo() {
+	return Fo ??= Io().catch(() => !1), await Fo ? Po : vi;
 }
-async function zo() {
-	let [e, t] = await Promise.all([Ro(), Ta()]), n = new io({
+async function Ro() {
+	let [e, t] = await Promise.all([Lo(), wa()]), n = new ro({
 		kem: e.createKem(),
-		kdf: new oo(),
-		aead: new Oa()
+		kdf: new ao(),
+		aead: new Da()
 	});
 	return {
-		name: ko,
-		kdf: bo(new oo()),
-		hash: vo(crypto.subtle, "SHA-256"),
-		hpke: Po(await Do({
+		name: Oo,
+		kdf: yo(new ao()),
+		hash: _o(crypto.subtle, "SHA-256"),
+		hpke: No(await Eo({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, Mo, n)),
+		}, jo, n)),
 		signature: t,
-		rng: xo
+		rng: bo
 	};
 }
-async function Bo(e) {
-	return (await Ro()).derivePublicKey(e);
+async function zo(e) {
+	return (await Lo()).derivePublicKey(e);
 }
 // src/lib/e2ee/chatkeys.ts
-var Vo = 16, Ho = 12, Uo = 1024, Wo = /* @__PURE__ */ new Uint8Array();
-async function Go(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ho));
-	return y(r, await Mo.encrypt(e, r, t, n));
+var Bo = 16, Vo = 12, Ho = 1024, Uo = /* @__PURE__ */ new Uint8Array();
+async function Wo(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Vo));
+	return y(r, await jo.encrypt(e, r, t, n));
 }
-var Ko = class {
+var Go = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Uo) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Ho) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await Go(e, Wo, t);
-		return t.fill(0), S(n);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await Wo(e, Uo, t);
+		return t.fill(0), C(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new T(C(t)), i = await Mo.decrypt(e, r.take(Ho), Wo, r.take(r.left));
-		for (let e = new T(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(Vo)];
+		let r = new E(w(t)), i = await jo.decrypt(e, r.take(Vo), Uo, r.take(r.left));
+		for (let e = new E(i); e.left > 0;) {
+			let [t, r] = [e.integer(4), e.take(Bo)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -4422,20 +4422,20 @@ var Ko = class {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return S(y(i, await Go(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return C(y(i, await Wo(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new T(C(t)), r = n.integer(4), i = n.take(Ho), a = this.keys.get(r);
+		let n = new E(w(t)), r = n.integer(4), i = n.take(Vo), a = this.keys.get(r);
 		return a ? {
-			fields: Mt(await Mo.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
-			nonce: ie(i)
+			fields: jt(await jo.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			nonce: re(i)
 		} : null;
 	}
 	erase() {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, P = {
+}, F = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -4453,16 +4453,16 @@ var Ko = class {
 	permitted: 160,
 	excluded: 161
 };
-function qo(e) {
+function Ko(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw w();
+			if (t < 1 || t > 3) throw T();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw w();
+		if (n + a > e.length) throw T();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -4471,53 +4471,53 @@ function qo(e) {
 	}
 	return t;
 }
-function F(e, t) {
-	return qo(I(e, t));
-}
 function I(e, t) {
-	if (e?.tag !== t) throw w();
+	return Ko(qo(e, t));
+}
+function qo(e, t) {
+	if (e?.tag !== t) throw T();
 	return e.content;
 }
 function Jo(e) {
 	let t = [], n = 0;
-	for (let r of I(e, P.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of qo(e, F.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
 var Yo = (e) => String.fromCharCode(...e);
 function Xo(e) {
-	let t = Yo(I(e, e?.tag === P.time ? P.time : P.utcTime)), n = e?.tag === P.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw w();
+	let t = Yo(qo(e, e?.tag === F.time ? F.time : F.utcTime)), n = e?.tag === F.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw T();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
 function Zo(e) {
-	if (e.length === 0 || e[0] >= 128) throw w();
+	if (e.length === 0 || e[0] >= 128) throw T();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
 var Qo = [
-	P.email,
-	P.dns,
-	P.uri,
-	P.address
+	F.email,
+	F.dns,
+	F.uri,
+	F.address
 ];
 function $o(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== P.address && !es(t) ? !1 : (r.length === 0 || r.some((e) => ts(t, e))) && !n.some((e) => !e.permitted && ts(t, e));
+	return t.tag !== F.address && !es(t) ? !1 : (r.length === 0 || r.some((e) => ts(t, e))) && !n.some((e) => !e.permitted && ts(t, e));
 }
 function es(e) {
-	let t = Yo(e.content).toLowerCase(), n = e.tag === P.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === P.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === P.uri && /^[\d.]+$/.test(n ?? "");
+	let t = Yo(e.content).toLowerCase(), n = e.tag === F.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === F.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === F.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
 function ts(e, { permitted: t, base: n }) {
-	if (e.tag === P.address) {
+	if (e.tag === F.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = es(e), i = Yo(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === P.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === P.email && a >= 0) return r === o && Yo(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = es(e), i = Yo(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === F.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === F.email && a >= 0) return r === o && Yo(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
@@ -4584,8 +4584,8 @@ var { subtle: is } = crypto, as = 1024, os = {
 	"1.3.101.112": { name: "Ed25519" }
 };
 function ds(e) {
-	if (!e) throw w();
-	let [t, n] = F(e, P.sequence), [r, i] = F(t, P.sequence), a;
+	if (!e) throw T();
+	let [t, n] = I(e, F.sequence), [r, i] = I(t, F.sequence), a;
 	switch (Jo(r)) {
 		case "1.2.840.10045.2.1":
 			a = os[Jo(i)];
@@ -4594,8 +4594,8 @@ function ds(e) {
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = F(qo(I(n, P.bits).slice(1))[0], P.sequence);
-			fs(I(e, P.integer)) >= as && (a = "RSA");
+			let [e] = I(Ko(qo(n, F.bits).slice(1))[0], F.sequence);
+			fs(qo(e, F.integer)) >= as && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -4608,7 +4608,7 @@ function fs(e) {
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
 function ps(e) {
-	let [t, n] = F(e, P.sequence);
+	let [t, n] = I(e, F.sequence);
 	return Jo(t) === "1.2.840.113549.1.1.10" ? ms(n) : us[Jo(t)] ?? null;
 }
 function ms(e) {
@@ -4618,28 +4618,28 @@ function ms(e) {
 		162,
 		163
 	].map((t) => {
-		let n = F(e, P.sequence).find((e) => e.tag === t);
-		return n && qo(n.content)[0];
+		let n = I(e, F.sequence).find((e) => e.tag === t);
+		return n && Ko(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => cs[Jo(F(e, P.sequence)[0])], [o, s] = F(n, P.sequence), c = a(t);
-	return !c || Jo(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Zo(I(r, P.integer)) === ls[c] ? {
+	let a = (e) => cs[Jo(I(e, F.sequence)[0])], [o, s] = I(n, F.sequence), c = a(t);
+	return !c || Jo(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Zo(qo(r, F.integer)) === ls[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
 function hs(e, t) {
 	let n = new Uint8Array(2 * t);
-	return F(qo(e)[0], P.sequence).forEach((e, r) => {
-		let i = I(e, P.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw w();
+	return I(Ko(e)[0], F.sequence).forEach((e, r) => {
+		let i = qo(e, F.integer), a = i.slice(+(i[0] === 0));
+		if (r > 1 || a.length > t) throw T();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
 async function gs({ spki: e, kind: t }, n, r, i) {
 	let a = (t) => is.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && e.length === 44 && Ea(e.slice(12), r, i);
+		case "Ed25519": return t === "Ed25519" && e.length === 44 && Ta(e.slice(12), r, i);
 		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && is.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
@@ -4655,38 +4655,38 @@ var _s = 100;
 function vs(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
-			let e = I(t, P.bits).slice(1);
+			let e = qo(t, F.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = F(t, P.sequence).filter((e) => Qo.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = I(t, F.sequence).filter((e) => Qo.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of F(t, P.sequence)) e.tag === P.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Zo(I(e, P.integer));
+			for (let e of I(t, F.sequence)) e.tag === F.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Zo(qo(e, F.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = F(t, P.sequence).flatMap((e) => qo(e.content).map((t) => {
-				let [n] = F(t, P.sequence);
-				if (!n || e.tag !== P.permitted && e.tag !== P.excluded) throw w();
+			let e = I(t, F.sequence).flatMap((e) => Ko(e.content).map((t) => {
+				let [n] = I(t, F.sequence);
+				if (!n || e.tag !== F.permitted && e.tag !== F.excluded) throw T();
 				return {
-					permitted: e.tag === P.permitted,
+					permitted: e.tag === F.permitted,
 					base: n
 				};
 			}));
 			return n.subtrees = e, e.every((e) => Qo.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = F(t, P.sequence).map((e) => Jo(F(e, P.sequence)[0])), !0;
-		case "2.5.29.33": return n.policies.mappings = F(t, P.sequence).map((e) => {
-			let [t, n] = F(e, P.sequence);
+		case "2.5.29.32": return n.policies.asserted = I(t, F.sequence).map((e) => Jo(I(e, F.sequence)[0])), !0;
+		case "2.5.29.33": return n.policies.mappings = I(t, F.sequence).map((e) => {
+			let [t, n] = I(e, F.sequence);
 			return {
 				issuer: Jo(t),
 				subject: Jo(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of F(t, P.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Zo(e.content);
+			for (let e of I(t, F.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Zo(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = F(t, P.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Jo(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = Zo(I(t, P.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = I(t, F.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Jo(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = Zo(qo(t, F.integer)), !0;
 		default: return !1;
 	}
 }
@@ -4707,34 +4707,34 @@ function ys(e) {
 			inhibitAny: Infinity
 		}
 	}, n = /* @__PURE__ */ new Set();
-	for (let r of e ? F(F(e, P.extensions)[0], P.sequence) : []) {
-		let [e, ...i] = F(r, P.sequence), a = Jo(e);
-		if (n.has(a)) throw w();
+	for (let r of e ? I(I(e, F.extensions)[0], F.sequence) : []) {
+		let [e, ...i] = I(r, F.sequence), a = Jo(e);
+		if (n.has(a)) throw T();
 		n.add(a);
-		let o = i[0]?.tag === P.boolean && i[0].content[0] !== 0, s = I(i.at(-1), P.octets), c = a.startsWith("2.5.29.") && vs(a, qo(s)[0], t);
+		let o = i[0]?.tag === F.boolean && i[0].content[0] !== 0, s = qo(i.at(-1), F.octets), c = a.startsWith("2.5.29.") && vs(a, Ko(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
 function bs(e) {
-	let t = qo(e), [n, r, i] = F(t[0], P.sequence), a = F(n, P.sequence), o = a[0]?.tag === P.version ? Zo(I(F(a.shift(), P.version)[0], P.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(I(r, P.sequence), I(c, P.sequence))) throw w();
-	Zo(I(s, P.integer));
-	let [m, h] = F(u, P.sequence), g = ys(o === 3 ? p.find((e) => e.tag === P.extensions) : void 0);
+	let t = Ko(e), [n, r, i] = I(t[0], F.sequence), a = I(n, F.sequence), o = a[0]?.tag === F.version ? Zo(qo(I(a.shift(), F.version)[0], F.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !S(qo(r, F.sequence), qo(c, F.sequence))) throw T();
+	Zo(qo(s, F.integer));
+	let [m, h] = I(u, F.sequence), g = ys(o === 3 ? p.find((e) => e.tag === F.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === P.dns).map((e) => Yo(e.content)),
+		names: g.altNames.filter((e) => e.tag === F.dns).map((e) => Yo(e.content)),
 		from: Xo(m),
 		until: Xo(h),
 		publicKey: ds(f),
 		issuer: l.whole,
 		subject: d.whole,
-		selfIssued: x(l.whole, d.whole),
+		selfIssued: S(l.whole, d.whole),
 		signed: n.whole,
 		scheme: ps(r),
-		signature: I(i, P.bits).slice(1)
+		signature: qo(i, F.bits).slice(1)
 	};
 }
 var xs = {
@@ -4760,12 +4760,12 @@ function Cs(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
 function ws(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => $o(t.subtrees, e))) && (!n || rs(e));
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => $o(t.subtrees, e))) && (!n || rs(e));
 }
 async function Ts(e, t, n) {
 	let [r, ...i] = e.map(bs);
 	if (!r || !Cs(r, n)) return null;
-	if (t.some((e) => x(e, r.der))) return r;
+	if (t.some((e) => S(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
 			return [bs(e)];
@@ -4776,14 +4776,14 @@ async function Ts(e, t, n) {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > _s || !ws(e, l, o)) && await gs(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > _s || !ws(e, l, o)) && await gs(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var Es = new ka(), Ds = new Aa();
+var Es = new Oa(), Ds = new ka();
 async function Os(e, t, n, r) {
 	let { enc: i, secret: a } = await e.encapsulate(n), o = await js(e, t, a, i).createSenderContext({
 		recipientPublicKey: As,
@@ -4804,7 +4804,7 @@ async function ks(e, t, n, r, i) {
 }
 var As = {};
 function js({ id: e }, t, n, r) {
-	return new io({
+	return new ro({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -4813,7 +4813,7 @@ function js({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new oo(),
+		kdf: new ao(),
 		aead: t
 	});
 }
@@ -5013,7 +5013,7 @@ var vc = class e {
 }, yc = /* @__PURE__ */ ((e, t, n, r = {}) => tc(() => new vc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ nc(8)), { subtle: bc } = crypto, xc = bc, Sc = { name: "ML-KEM-768" }, Cc = "raw-public", wc = async (e, t) => new Uint8Array(await bc.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), Tc = async (e, t = "raw") => new Uint8Array(await bc.exportKey(t, e)), Ec = new ao(), Dc = {
+}, e, 256)), Tc = async (e, t = "raw") => new Uint8Array(await bc.exportKey(t, e)), Ec = new io(), Dc = {
 	id: 16,
 	async generate() {
 		let e = await bc.generateKey({
@@ -5042,13 +5042,13 @@ function Oc(e, t) {
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw w();
+				throw T();
 			}));
 		}
 	};
 }
 var kc = (e) => Ec.deserializePublicKey(e).catch(() => {
-	throw w();
+	throw T();
 }), Ac = 1184, jc = 1088, Mc = {
 	id: 25722,
 	async generate() {
@@ -5056,10 +5056,10 @@ var kc = (e) => Ec.deserializePublicKey(e).catch(() => {
 		return Nc(async (t) => new Uint8Array(await xc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Tc(e.publicKey, Cc), await Tc(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw w();
+		if (e.length !== 1216) throw T();
 		let t = e.slice(Ac), [n, r, i] = await Promise.all([
 			bc.importKey(Cc, e.slice(0, Ac), Sc, !0, ["encapsulateBits"]).catch(() => {
-				throw w();
+				throw T();
 			}),
 			bc.importKey("raw", t, "X25519", !0, []),
 			bc.generateKey("X25519", !1, ["deriveBits"])
@@ -5074,7 +5074,7 @@ function Nc(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw w();
+			if (r.length !== 1120) throw T();
 			let i = r.slice(jc), a = await bc.importKey("raw", i, "X25519", !0, []);
 			return Pc(await e(r.slice(0, jc)), await wc(t, a), i, n.slice(Ac));
 		}
@@ -5099,11 +5099,11 @@ var Lc = 2400, Rc = 5, zc = 2 ** 40, Bc = 8192, Vc = 3e5, Hc = 864e5, Uc = [
 	"telephone",
 	"streaming",
 	"captions"
-], Wc = (e, ...t) => y(v(`${e}\0`), ...t.map(re));
+], Wc = (e, ...t) => y(v(`${e}\0`), ...t.map(x));
 function Gc(e) {
-	let t = new T(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
+	let t = new E(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
-	let a = new T(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
+	let a = new E(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
 		s(),
 		s(),
 		s()
@@ -5129,18 +5129,18 @@ function Gc(e) {
 }
 async function Kc(e, t) {
 	try {
-		let n = C(e), r = new T(n), [i, a, o] = [
+		let n = w(e), r = new E(n), [i, a, o] = [
 			Gc(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), S(n) !== e || i.type !== t.kind || !Uc.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), C(n) !== e || i.type !== t.kind || !Uc.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
 		let s = Wc("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
-		return await Ea(i.key, s, o) ? {
+		return await Ta(i.key, s, o) ? {
 			subject: t,
 			encryptionKey: a,
 			certificate: i
@@ -5215,10 +5215,10 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 		this.closed = !0, clearTimeout(this.retryTimer);
 	}
 	startCheck(e, t) {
-		let n = Rt(e);
+		let n = Lt(e);
 		if (!n.connector || !rl(n)) return null;
 		let r = this.checks.get(il(n));
-		if (r && (r.result.state === "invalid" || x(r.credential, e.credential))) return r.done;
+		if (r && (r.result.state === "invalid" || S(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
 			seenAt: performance.now(),
@@ -5228,7 +5228,7 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 			done: Promise.resolve()
 		};
 		this.checks.set(il(n), i);
-		let { kind: a } = n.connector, { certificate: o } = Mt(e.credential);
+		let { kind: a } = n.connector, { certificate: o } = jt(e.credential);
 		return typeof o != "string" || o === "" || !Uc.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = Kc(o, {
 			kind: a,
 			room: this.room,
@@ -5242,7 +5242,7 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 			e.result = { state: "invalid" };
 			return;
 		}
-		let a = S(t.certificate.key), o = async (e) => {
+		let a = C(t.certificate.key), o = async (e) => {
 			if (!e) return null;
 			let i = await Jc(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
@@ -5283,7 +5283,7 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				E("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < $c && (this.request = null), e(null);
+				D("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < $c && (this.request = null), e(null);
 			}).finally(() => clearTimeout(a));
 		});
 		return this.request = {
@@ -5294,7 +5294,7 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 	}
 }, ol = 6e4, sl = 2e4, cl = (e) => e.connector?.certification?.state, ll = (e) => ({
 	topic: "uncertified",
-	id: on(e) ?? "",
+	id: an(e) ?? "",
 	name: e.name
 }), ul = class {
 	certifications;
@@ -5429,16 +5429,16 @@ async function wl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = S(await ae(v(r)))), i && (o.nonce = i);
+	r && (o.ath = C(await ie(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => S(v(JSON.stringify(e)))).join(".");
-	return `${s}.${S(await Sl(e, v(s)))}`;
+	}, o].map((e) => C(v(JSON.stringify(e)))).join(".");
+	return `${s}.${C(await Sl(e, v(s)))}`;
 }
 function Tl() {
-	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+	return C(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
 async function El(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
@@ -5453,25 +5453,25 @@ async function El(e) {
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: Dl } = crypto, Ol = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), re(v(e)), re(v(t)), re(n));
+var { subtle: Dl } = crypto, Ol = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), x(v(e)), x(v(t)), x(n));
 async function kl(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: S(await Sl(e, Ol(n)))
+		signature: C(await Sl(e, Ol(n)))
 	};
 }
 async function Al(e, t, n) {
 	try {
 		let { attestation: r, key: i, signature: a } = e, o = await jl(r, n), s = Ml(i);
-		if (!o || o.jkt !== S(await ae(v(JSON.stringify(s))))) return null;
-		if (s.kty !== "EC") return await Ea(C(s.x), Ol(t), C(a)) ? o : null;
+		if (!o || o.jkt !== C(await ie(v(JSON.stringify(s))))) return null;
+		if (s.kty !== "EC") return await Ta(w(s.x), Ol(t), w(a)) ? o : null;
 		let c = {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
 		}, l = await Dl.importKey("jwk", s, c, !1, ["verify"]);
-		return await Dl.verify(c, l, C(a), Ol(t)) ? o : null;
+		return await Dl.verify(c, l, w(a), Ol(t)) ? o : null;
 	} catch {
 		return null;
 	}
@@ -5479,7 +5479,7 @@ async function Al(e, t, n) {
 async function jl(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
-	for (let e of t) if (await Ea(e, v(`${n}.${r}`), C(i))) return JSON.parse(new TextDecoder().decode(C(r)));
+	for (let e of t) if (await Ta(e, v(`${n}.${r}`), w(i))) return JSON.parse(new TextDecoder().decode(w(r)));
 	return null;
 }
 function Ml(e) {
@@ -5517,16 +5517,16 @@ var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: It(e.credential).participant
+			participant: Ft(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = Mt(r).identity;
+			let t = jt(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && x(a.leaf.signatureKey, i) && x(a.credential, r) || (a = {
+			a && S(a.leaf.signatureKey, i) && S(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -5564,7 +5564,7 @@ var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
 				this.retryMs = Pl;
 			} catch (e) {
 				let { code: t } = u(e);
-				E("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+				D("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
 			}
 			this.running = !1, this.changed();
 		}
@@ -5583,7 +5583,7 @@ var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: Pt(i.name),
+			name: Nt(i.name),
 			email: i.email,
 			organization: i.org,
 			...i.sub && { account: `${i.sub}@${i.org}` }
@@ -5631,7 +5631,7 @@ var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
 	}
 }, zl = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
 function Bl(e, t, n = !1) {
-	let r = t.connector && !nn(t) && {
+	let r = t.connector && !tn(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
 	};
@@ -5669,11 +5669,11 @@ var Zl = class e {
 		this.room = e, this.token = t, this.id = n, this.wrappingKey = r;
 	}
 	static async parse(t, n) {
-		let r = C(n);
+		let r = w(n);
 		return r.length === 48 ? e.import("", r) : (await Ql.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${S(n.slice(0, Ul))}`, i = `vl_${S(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
+		let r = `vl1.${C(n.slice(0, Ul))}`, i = `vl_${C(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
 		return new e(t, r, i, await Jl(n.slice(Ul)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
@@ -5688,11 +5688,11 @@ var Zl = class e {
 		}));
 		t.fill(0);
 		let a = await Yl(this.wrappingKey, this.bindEpoch(e), i);
-		return i.fill(0), S(y(b(e, 4), a));
+		return i.fill(0), C(y(b(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = $l(e), n = await Xl(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new T(n), i = r.take(Wl), a = /* @__PURE__ */ new Map();
-		for (; r.left > 0;) a.set(r.integer(2), Pt(new TextDecoder().decode(r.bytes16())));
+		let t = $l(e), n = await Xl(this.wrappingKey, this.bindEpoch(t), w(e).slice(4)), r = new E(n), i = r.take(Wl), a = /* @__PURE__ */ new Map();
+		for (; r.left > 0;) a.set(r.integer(2), Nt(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
 			baseKey: i,
@@ -5714,35 +5714,35 @@ var Zl = class e {
 	}
 	static generate(t, n = 2) {
 		let r = crypto.getRandomValues(new Uint8Array(Vl));
-		return n === 2 && r.set(Hl), e.parse(t, S(r));
+		return n === 2 && r.set(Hl), e.parse(t, C(r));
 	}
 	static async parse(t, n) {
-		let r = C(n);
-		if (r.length !== Vl || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		let r = w(n);
+		if (r.length !== Vl || C(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: v(t),
 			info: v(e)
 		}, i, 8 * n)), o = Hl.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", Ul), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Wl));
-		return new e(n, await Zl.import(o ? "" : t, s), o ? S(s) : "");
+		return new e(n, await Zl.import(o ? "" : t, s), o ? C(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, S(await Xl(await Jl(n), /* @__PURE__ */ new Uint8Array(), C(r))));
+		return e.parse(t, C(await Xl(await Jl(n), /* @__PURE__ */ new Uint8Array(), w(r))));
 	}
 	async seal(e) {
-		return S(await Yl(await Jl(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
+		return C(await Yl(await Jl(e), /* @__PURE__ */ new Uint8Array(), w(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, $l = (e) => new T(C(e)).integer(4), eu = ({ participant: e, connector: t }) => t?.kind === "viewers" || ql(e), tu = (e) => Lt(e, "viewers") || ["recorder", "viewers"].includes(Rt(e).connector?.kind ?? "");
+}, $l = (e) => new E(w(e)).integer(4), eu = ({ participant: e, connector: t }) => t?.kind === "viewers" || ql(e), tu = (e) => It(e, "viewers") || ["recorder", "viewers"].includes(Lt(e).connector?.kind ?? "");
 async function nu(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
-		member: Rt(e)
+		member: Lt(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
 	if (!o.every(tu)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
@@ -5760,7 +5760,7 @@ async function nu(e, t, n, r, i) {
 		active: !0,
 		added: {
 			keyPackage: c.keyPackage,
-			member: Rt(await e.inspect(c.keyPackage))
+			member: Lt(await e.inspect(c.keyPackage))
 		}
 	};
 }
@@ -5794,11 +5794,11 @@ var iu = 4096, au = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Ft(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Pt(this.self, await this.hooks.prove(e)))), C(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
-		let n = e.create ? await this.applicant?.createGroup(At({
+		let n = e.create ? await this.applicant?.createGroup(kt({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
@@ -5806,7 +5806,7 @@ var iu = 4096, au = class extends Error {
 		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new au("handshake", "the task does not fit the group");
 		let r = cu(n), i = await nu(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => eu(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => eu(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => w(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -5818,23 +5818,23 @@ var iu = 4096, au = class extends Error {
 		}).finally(() => e.create && n.erase());
 		this.pending?.next.erase(), this.pending = d;
 		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
-		for (let e of f) this.signatureKeys.set(It(e.credential).participant, e.signatureKey);
+		for (let e of f) this.signatureKeys.set(Ft(e.credential).participant, e.signatureKey);
 		return {
 			...d,
-			invited: f.map(Rt),
+			invited: f.map(Lt),
 			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
 		};
 	}
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (n && C(n.commit) === t) return this.pending = null, this.enter(e, n.next);
 		if (!this.entered) throw new au("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(C(t)));
+		return this.enter(e, await this.entered.mls.process(w(t)));
 	}
 	async applyWelcome(e, t) {
 		if (this.checkOrder(e), !this.applicant) throw new au("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(C(t)));
+		return this.enter(e, await this.applicant.join(w(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant?.erase(), this.applicant = this.entered = this.pending = null;
@@ -5844,15 +5844,15 @@ var iu = 4096, au = class extends Error {
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(C(t)), i = Rt(r);
+			let r = await this.mls.inspect(w(t)), i = Lt(r);
 			return eu(i) || n && !tu(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let { participant: n } = It(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !ql(n) && !x(r, t);
+		let { participant: n } = Ft(e), r = this.signatureKeys.get(n);
+		return r !== void 0 && !ql(n) && !S(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -5862,11 +5862,11 @@ var iu = 4096, au = class extends Error {
 		}
 	}
 	checkAndEnter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = jt(t.groupId);
-		if (Qt(r, this.hooks.pin())) throw new au("downgrade", "the group is weaker than the meeting requires");
+		let { room: n, pin: r, epochOffset: i } = At(t.groupId);
+		if (Zt(r, this.hooks.pin())) throw new au("downgrade", "the group is weaker than the meeting requires");
 		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new au("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new au("impostor", "a participant has another signature key", It(a.credential).name);
+		if (a) throw new au("impostor", "a participant has another signature key", Ft(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
@@ -5874,7 +5874,7 @@ var iu = 4096, au = class extends Error {
 		};
 		if (su(this.entered, o, r), !ru([...o.members.values()])) throw new au("connector", "the leaf of a viewer link is invalid");
 		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new au("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(It(e.credential).participant, e.signatureKey);
+		for (let e of t.leaves) this.signatureKeys.set(Ft(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
@@ -5888,7 +5888,7 @@ function su(e, { mls: t, members: n }, r) {
 	}
 }
 function cu({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, Rt(e)]));
+	let t = new Map(e.map((e) => [e.index, Lt(e)]));
 	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new au("hidden", "two leaves name one participant");
 	if (e.some((e) => e.index >= iu)) throw new au("handshake", "the group is too large");
 	return t;
@@ -5938,7 +5938,7 @@ var lu = "sotto.v1", uu = {
 		return n && {
 			...e,
 			text: n.text,
-			name: Pt(String(n.name ?? ""))
+			name: Nt(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -5982,7 +5982,7 @@ var lu = "sotto.v1", uu = {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
 		if (v(t).length > uu.chatBytes) throw new l("too_large");
-		if (Nt(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
+		if (Mt(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -6003,7 +6003,7 @@ var lu = "sotto.v1", uu = {
 			name: r
 		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > fu && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Nt(o.slice(0, uu.chatBytes))
+			text: Mt(o.slice(0, uu.chatBytes))
 		});
 	}
 }, mu = 15e3, hu = 2e3, gu = .25, _u = ({ connector: e }) => e?.kind !== "viewers", vu = class {
@@ -6091,7 +6091,7 @@ var lu = "sotto.v1", uu = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => E("message dropped", String(e)));
+		}).catch((e) => D("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -6217,7 +6217,7 @@ var lu = "sotto.v1", uu = {
 		e.type === "left" && ql(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
-		let { secret: n } = this, r = t.leaves.map((e) => [e.index, Rt(e)]);
+		let { secret: n } = this, r = t.leaves.map((e) => [e.index, Lt(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
 		let i = new Map(r.filter(([, e]) => !eu(e)).map(([e, { name: t }]) => [e, t]));
 		return {
@@ -6298,7 +6298,7 @@ var lu = "sotto.v1", uu = {
 	transitions;
 	identities;
 	alarmReporter;
-	chatKeys = new Ko();
+	chatKeys = new Go();
 	rosterWatch = new vu();
 	keyHolders = new Rl();
 	shownHolders = "[]";
@@ -6314,7 +6314,7 @@ var lu = "sotto.v1", uu = {
 	closed = !1;
 	constructor(e, t, n, r) {
 		let { room: i, participant: a, roster: o } = n;
-		this.store = t, this.hooks = r, this.alarmReporter = new Gn(r.request), this.consent = new yt(a, "recorder"), this.streaming = new yt(a, "streaming"), this.telephones = new xt(a), this.frames = e.createFrames({
+		this.store = t, this.hooks = r, this.alarmReporter = new Wn(r.request), this.consent = new vt(a, "recorder"), this.streaming = new vt(a, "streaming"), this.telephones = new bt(a), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			unencryptable: r.unencryptable,
 			failed: r.failed
@@ -6361,7 +6361,7 @@ var lu = "sotto.v1", uu = {
 	start(e) {
 		this.rosterTimer = setInterval(() => this.checkRoster(), ju), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && zn(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && Rn(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -6430,7 +6430,7 @@ var lu = "sotto.v1", uu = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
-			E("e2ee failed", String(e)), this.alarm(e instanceof au ? {
+			D("e2ee failed", String(e)), this.alarm(e instanceof au ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -6442,11 +6442,11 @@ var lu = "sotto.v1", uu = {
 		});
 	}
 	send(e) {
-		e.catch((e) => E("e2ee request refused", u(e).code));
+		e.catch((e) => D("e2ee request refused", u(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(en(e)), e.epoch < (this.state?.epoch ?? 0)) throw new au("rollback", `the state names epoch ${e.epoch}`);
-		(Qt(en(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
+		if (await this.raisePin($t(e)), e.epoch < (this.state?.epoch ?? 0)) throw new au("rollback", `the state names epoch ${e.epoch}`);
+		(Zt($t(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
@@ -6465,7 +6465,7 @@ var lu = "sotto.v1", uu = {
 		this.checkRoster(), await t;
 	}
 	async raisePin(e) {
-		Qt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+		Zt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
@@ -6485,8 +6485,8 @@ var lu = "sotto.v1", uu = {
 		let { commit: t, welcome: n, next: r, refused: i, invited: a } = await this.membership.commit(e, this.viewerLinks.heldId);
 		this.logChanges(this.keyHolders.invite(a), []);
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
-			commit: S(t),
-			welcome: n ? S(n) : "",
+			commit: C(t),
+			welcome: n ? C(n) : "",
 			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Pu(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
@@ -6526,7 +6526,7 @@ var lu = "sotto.v1", uu = {
 			ownLeaf: o.ownLeaf,
 			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Nu, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
-		}), E("e2ee epoch", e), await this.transitions.entered(e);
+		}), D("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
@@ -6606,7 +6606,7 @@ var lu = "sotto.v1", uu = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.lastEpoch,
 			...t !== "fallback" && { causes: [] },
-			code: e ? zt(e.mls.authenticator) : "",
+			code: e ? Rt(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -6614,7 +6614,7 @@ var lu = "sotto.v1", uu = {
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		E("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
+		D("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -6889,35 +6889,35 @@ function cd(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new Co("Length too large to encode (max is 2^30 - 1)");
+	throw new So("Length too large to encode (max is 2^30 - 1)");
 }
 function ld(e, t = 0) {
-	if (t >= e.length) throw new Co("Offset beyond buffer");
+	if (t >= e.length) throw new So("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new Co("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new So("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new Co("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new So("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new Co("8-byte length not supported in this implementation");
+	throw new So("8-byte length not supported in this implementation");
 }
 var U = (e, t) => {
-	if (t >= e.length) throw new Co("Offset beyond buffer");
+	if (t >= e.length) throw new So("Offset beyond buffer");
 	let { length: n, lengthFieldSize: r } = ld(e, t), i = r + n;
-	if (t + i > e.length) throw new Co("Data length exceeds buffer");
+	if (t + i > e.length) throw new So("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function W(e) {
@@ -6950,10 +6950,10 @@ function G(e) {
 	};
 }
 function ud(e) {
-	return V([W(V([B(H, ho), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+	return V([W(V([B(H, mo), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
 function dd(e) {
-	return L(G(R([L(U, mo), e], (e, t) => [e, t])), (e) => {
+	return L(G(R([L(U, po), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
@@ -7651,16 +7651,16 @@ function lm(e) {
 }
 function um(e) {
 	let t = im(e);
-	if (t === 0) throw new N("leaf node has no children");
+	if (t === 0) throw new P("leaf node has no children");
 	return q(e ^ 1 << t - 1);
 }
 function dm(e) {
 	let t = im(e);
-	if (t === 0) throw new N("leaf node has no children");
+	if (t === 0) throw new P("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
 function fm(e, t) {
-	if (e === lm(t)) throw new N("root node has no parent");
+	if (e === lm(t)) throw new P("root node has no parent");
 	let n = im(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
@@ -7708,7 +7708,7 @@ function ym(e) {
 	}
 }
 function bm(e) {
-	if (e[e.length - 1] === void 0) throw new N("The last node in the ratchet tree must be non-blank.");
+	if (e[e.length - 1] === void 0) throw new P("The last node in the ratchet tree must be non-blank.");
 	let t = xm(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
@@ -7824,7 +7824,7 @@ function Fm(e, t, n) {
 		i = fm(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new N("Expected parent node");
+			if (t.nodeType === "leaf") throw new P("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
@@ -7836,7 +7836,7 @@ function Im(e, t) {
 function Lm(e, t) {
 	let n = e.findIndex((e, n) => {
 		if (am(q(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new N("Found parent node in leaf node position");
+			if (e.nodeType === "parent") throw new P("Found parent node in leaf node position");
 			return Ad(z(wf)(e.leaf), z(wf)(t));
 		}
 		return !1;
@@ -7845,7 +7845,7 @@ function Lm(e, t) {
 }
 function Rm(e, t) {
 	let n = e[Y(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new M("Unable to find leafnode for leafIndex");
+	if (n === void 0 || n.nodeType === "parent") throw new N("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
@@ -7903,7 +7903,7 @@ async function Gm(e, t, n, r) {
 async function Km(e, t, n) {
 	if (am(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new N("Somehow found parent node in leaf position");
+		if (r?.nodeType === "parent") throw new P("Somehow found parent node in leaf position");
 		return await Gm(t, zm, {
 			nodeType: "leaf",
 			leafIndex: om(t),
@@ -7912,7 +7912,7 @@ async function Km(e, t, n) {
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new N("Somehow found leaf node in parent position");
+		if (r?.nodeType === "leaf") throw new P("Somehow found leaf node in parent position");
 		let i = await Km(e, um(t), n), a = await Km(e, dm(t), n);
 		return await Gm(t, Vm, {
 			nodeType: "parent",
@@ -7949,7 +7949,7 @@ function Xm(e, t) {
 			let n = e[a];
 			if (n === void 0) continue;
 			let [r, i] = await Qm(e, a, t);
-			if (i === void 0) throw new N("Reached root before completing parent hash coeverage");
+			if (i === void 0) throw new P("Reached root before completing parent hash coeverage");
 			let s = Zm(n);
 			if (s !== void 0 && Ad(r, s)) {
 				let e = (o[i] ?? 0) + 1;
@@ -7973,7 +7973,7 @@ async function Qm(e, t, n) {
 	let i = Im(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
 	let o = t < i ? dm(i) : um(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new N("Expected non-blank parent Node");
+	if (a === void 0 || a.nodeType === "leaf") throw new P("Expected non-blank parent Node");
 	let s = await Km(a.parent.unmergedLeaves.length === 0 ? e : Pm(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
@@ -7994,7 +7994,7 @@ var $m = V([H, H], (e) => [e.kemOutput, e.ciphertext]), eh = R([U, U], (e, t) =>
 }));
 async function ah(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new N("Expected non-blank leaf node");
+	if (o === void 0 || o.nodeType === "parent") throw new P("Expected non-blank leaf node");
 	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Nm(t, e), d = e.slice();
 	lh(d, t);
 	let [f, p] = await ch(u, s, t, d, i, new Set(a)), m = await sh(u, p, i), h = await Qm(m, Y(t), i.hash), g = await Af({
@@ -8042,7 +8042,7 @@ function oh(e, t, n, r) {
 async function sh(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
 		let { nodeIndex: i } = e[r], a = await Qm(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new N("Expected non-blank parent node");
+		if (o === void 0 || o.nodeType === "leaf") throw new P("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -8080,10 +8080,10 @@ function lh(e, t) {
 async function uh(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new N("Leaf node not defined or is parent");
-		if (Ad(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new M("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (r === void 0 || r.nodeType === "parent") throw new P("Leaf node not defined or is parent");
+		if (Ad(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new N("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && Ad(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new M("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && Ad(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new N("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
@@ -8092,7 +8092,7 @@ async function uh(e, t, n, r, i = !1) {
 	let o = Mm(t, e).reverse();
 	lh(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new M("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new N("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
 		let n = await Qm(a, t, r);
 		a[t] = {
@@ -8104,13 +8104,13 @@ async function uh(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!Ad((await Qm(a, Y(t), r))[0], n.leafNode.parentHash)) throw new M("Parent hash did not match the UpdatePath");
+	if (!Ad((await Qm(a, Y(t), r))[0], n.leafNode.parentHash)) throw new N("Parent hash did not match the UpdatePath");
 	return a;
 }
 function dh(e, t, n) {
 	let r = Nm(n, e);
 	for (let { nodeIndex: n } of r) if (gm(Y(t), n, e.length)) return n;
-	throw new M("Could not find common ancestor");
+	throw new N("Could not find common ancestor");
 }
 function fh(e, t, n, r) {
 	let i = Nm(n, e);
@@ -8119,7 +8119,7 @@ function fh(e, t, n, r) {
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new M("Could not find common ancestor");
+	throw new N("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
 var ph = V([W(Wp), vd(rh)], (e) => [e.proposals, e.path]), mh = R([G(Gp), yd(ih)], (e, t) => ({
@@ -8344,7 +8344,7 @@ function ig(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
 		let e = wm(t.extensionData, 0);
-		if (e === void 0) throw new Co("Could not decode RatchetTree");
+		if (e === void 0) throw new So("Could not decode RatchetTree");
 		return e[0];
 	}
 }
@@ -8513,7 +8513,7 @@ function Fg(e, t, n, r) {
 }
 async function Ig(e, t, n, r) {
 	let i = n.secrets.find((e) => Ad(e.newMember, t));
-	if (i === void 0) throw new M("No matching secret found");
+	if (i === void 0) throw new N("No matching secret found");
 	return Eg(await qp(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
@@ -8525,7 +8525,7 @@ function Lg(e) {
 }
 async function Rg(e, t, n, r) {
 	let i = lm(X(e.length)), a = (await zg(e, t, n, r))[i];
-	if (a === void 0) throw new N("Could not find secret for root");
+	if (a === void 0) throw new P("Could not find secret for root");
 	return K(a, "path", r);
 }
 async function zg(e, t, n, r) {
@@ -8572,7 +8572,7 @@ var Ug = V([kp, vd(id)], (e) => [e.proposal, e.senderLeafIndex]), Wg = R([Rp, yd
 }));
 ud(Ug), dd(Wg);
 function Gg(e, t, n, r) {
-	let i = mo(e);
+	let i = po(e);
 	return {
 		...t,
 		[i]: {
@@ -8586,7 +8586,7 @@ var Kg = { findPsk(e) {} };
 async function qg(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new M("Could not find pskId referenced in proposal");
+		if (c === void 0) throw new N("Could not find pskId referenced in proposal");
 		return [await rp(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
@@ -8670,8 +8670,8 @@ var Qg = V([
 }));
 md(Qg), hd($g), md(Qg);
 function e_(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new wo("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new wo("Cannot send messages after being removed from group");
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Co("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new Co("Cannot send messages after being removed from group");
 }
 var t_ = {
 	add: [],
@@ -8686,20 +8686,20 @@ function n_(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
 async function r_(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new M("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new M("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new M("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new M("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== om(q(i)))))) return new M("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Fd(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new M("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => Ad(z(ep)(t.proposal.psk.preSharedKeyId), z(ep)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new M("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new M("Commit cannot contain multiple GroupContextExtensions proposals");
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new N("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new N("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new N("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new N("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== om(q(i)))))) return new N("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Fd(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new N("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => Ad(z(ep)(t.proposal.psk.preSharedKeyId), z(ep)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new N("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new N("Commit cannot contain multiple GroupContextExtensions proposals");
 	let o = n_(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
 		let t = Yg(s.extensionData, 0);
-		if (t === void 0) return new Co("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => a_(t[0], e.leaf.capabilities))) return new M("Not all members support required capabilities");
-		if (!e.add.every((e) => a_(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new M("Commit contains add proposals of member without required capabilities");
+		if (t === void 0) return new So("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => a_(t[0], e.leaf.capabilities))) return new N("Not all members support required capabilities");
+		if (!e.add.every((e) => a_(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new N("Commit contains add proposals of member without required capabilities");
 	}
 	return await i_(o, i);
 }
@@ -8707,8 +8707,8 @@ async function i_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
 		let n = Zg(e.extensionData, 0);
-		if (n === void 0) return new Co("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new M("Could not validate external credential");
+		if (n === void 0) return new So("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new N("Could not validate external credential");
 	}
 }
 function a_(e, t) {
@@ -8719,41 +8719,41 @@ async function o_(e, t, n, r, i, a) {
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!am(u)) return new M("Received Ratchet Tree is not structurally sound");
-			let e = mo(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new M("hpke keys not unique");
+			if (!am(u)) return new N("Received Ratchet Tree is not structurally sound");
+			let e = po(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new N("hpke keys not unique");
 			o.add(e);
-			let i = mo(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new M("signature keys not unique");
+			let i = po(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new N("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
 			let d = l.leaf.leafNodeSource === "key_package" ? await u_(l.leaf, t, !1, n, r, a.signature) : await s_(l.leaf, om(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (am(u)) return new M("Received Ratchet Tree is not structurally sound");
-			let t = mo(l.parent.hpkePublicKey);
-			if (o.has(t)) return new M("hpke keys not unique");
+			if (am(u)) return new N("Received Ratchet Tree is not structurally sound");
+			let t = po(l.parent.hpkePublicKey);
+			if (o.has(t)) return new N("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
 				let n = J(t), r = mm(Y(n), X(e.length));
-				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new M("Unmerged leaf did not represent a non-blank descendant leaf node");
+				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new N("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new N("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new M("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new P("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new N("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new M("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new N("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await Ym(e, a.hash)) return new To("Unable to verify parent hash");
-	if (!Ad(i, await Um(e, a.hash))) return new M("Unable to verify tree hash");
+	if (!await Ym(e, a.hash)) return new wo("Unable to verify parent hash");
+	if (!Ad(i, await Um(e, a.hash))) return new N("Unable to verify tree hash");
 }
 async function s_(e, t, n, r, i) {
-	if (!await Mf(e, n.groupId, t, i)) return new To("Could not verify leaf node signature");
+	if (!await Mf(e, n.groupId, t, i)) return new wo("Could not verify leaf node signature");
 	let a = await l_(e, n, r);
 	if (a !== void 0) return a;
 }
@@ -8761,20 +8761,20 @@ function c_(e) {
 	if (e !== void 0) throw e;
 }
 async function l_(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new M("Could not validate credential");
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new N("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
 		let t = Yg(r.extensionData, 0);
-		if (t === void 0) return new Co("Could not decode required_capabilities");
-		if (!a_(t[0], e.capabilities)) return new M("LeafNode does not support required capabilities");
+		if (t === void 0) return new So("Could not decode required_capabilities");
+		if (!a_(t[0], e.capabilities)) return new N("LeafNode does not support required capabilities");
 	}
-	if (!Fd(e.extensions, e.capabilities)) return new M("LeafNode contains extension not listed in capabilities");
+	if (!Fd(e.extensions, e.capabilities)) return new N("LeafNode contains extension not listed in capabilities");
 }
 async function u_(e, t, n, r, i, a) {
-	if (!await Nf(e, a)) return new To("Could not verify leaf node signature");
+	if (!await Nf(e, a)) return new wo("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new M("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new N("Current time not within Lifetime");
 	}
 	let o = await l_(e, t, i);
 	if (o !== void 0) return o;
@@ -8782,31 +8782,31 @@ async function u_(e, t, n, r, i, a) {
 async function d_(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new M("LeafNode has credential that is not supported by member of the group");
-		let e = mo(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new M("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new N("LeafNode has credential that is not supported by member of the group");
+		let e = po(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new N("hpke keys not unique");
 		r.add(e);
-		let s = mo(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== om(q(a))) return new M("signature keys not unique");
+		let s = po(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== om(q(a))) return new N("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = mo(o.parent.hpkePublicKey);
-		if (r.has(e)) return new M("hpke keys not unique");
+		let e = po(o.parent.hpkePublicKey);
+		if (r.has(e)) return new N("hpke keys not unique");
 		r.add(e);
 	}
 }
 async function f_(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new M("Invalid CipherSuite");
-	if (e.version !== t.version) return new M("Invalid mls version");
+	if (e.cipherSuite !== t.cipherSuite) return new N("Invalid CipherSuite");
+	if (e.version !== t.version) return new N("Invalid mls version");
 	let s = await d_(n, e.leafNode);
 	if (s !== void 0) return s;
 	let c = await u_(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await zf(e, o)) return new To("Invalid keypackage signature");
-	if (Ad(e.initKey, e.leafNode.hpkePublicKey)) return new M("Cannot have identicial init and encryption keys");
+	if (!await zf(e, o)) return new wo("Invalid keypackage signature");
+	if (Ad(e.initKey, e.leafNode.hpkePublicKey)) return new N("Cannot have identicial init and encryption keys");
 }
 function p_(e, t) {
-	if (t[Y(J(e.removed))] === void 0) return new M("Tried to remove empty leaf node");
+	if (t[Y(J(e.removed))] === void 0) return new N("Tried to remove empty leaf node");
 }
 async function m_(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
@@ -8814,8 +8814,8 @@ async function m_(e, t, n, r, i, a) {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[mo(r.reference)];
-		if (i === void 0) throw new M("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[po(r.reference)];
+		if (i === void 0) throw new N("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -8825,7 +8825,7 @@ async function m_(e, t, n, r, i, a) {
 			[t.proposal.proposalType]: [...n, t]
 		};
 	}, t_), c = new Uint8Array(a.kdf.size);
-	if (s.external_init.length > 0 || s.reinit.length > 0) throw new M("Unsupported proposal");
+	if (s.external_init.length > 0 || s.reinit.length > 0) throw new N("Unsupported proposal");
 	{
 		c_(await r_(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
 		let t = n_(s.group_context_extensions), [l, u] = await b_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await qg(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
@@ -8846,7 +8846,7 @@ async function m_(e, t, n, r, i, a) {
 }
 function h_(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[mo(n.pskId)];
+		if (n.psktype === "external") return t[po(n.pskId)];
 		if (e !== void 0 && Ad(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
@@ -8868,29 +8868,29 @@ async function __(e, t, n, r, i, a, o, s = Xg) {
 }
 async function v_(e, t, n, r, i, a, o, s = Xg) {
 	let c = await Bf(t, i.hash), l = await Ig(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new Co("Could not decode group secrets");
+	if (l === void 0) throw new So("Could not decode group secrets");
 	let u = new Uint8Array(i.kdf.size), [d, f] = await qg(l.psks, r, i, u), p = await Pg(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new Co("Could not decode group info");
-	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new M("No prior state passed for resumption");
-	if (!Fd(p.groupContext.extensions, t.leafNode.capabilities)) throw new wo("client does not support every extension in the GroupContext");
+	if (p === void 0) throw new So("Could not decode group info");
+	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new N("No prior state passed for resumption");
+	if (!Fd(p.groupContext.extensions, t.leafNode.capabilities)) throw new Co("client does not support every extension in the GroupContext");
 	let m = ig(p) ?? a;
-	if (m === void 0) throw new wo("No RatchetTree passed and no ratchet_tree extension");
+	if (m === void 0) throw new Co("No RatchetTree passed and no ratchet_tree extension");
 	let h = m[Y(J(p.signer))];
-	if (h === void 0) throw new M("Could not find signer leafNode");
-	if (h.nodeType === "parent") throw new M("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new M("Could not validate credential");
-	if (!await og(p, h.leaf.signaturePublicKey, i.signature)) throw new To("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new M("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	if (h === void 0) throw new N("Could not find signer leafNode");
+	if (h.nodeType === "parent") throw new N("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new N("Could not validate credential");
+	if (!await og(p, h.leaf.signaturePublicKey, i.signature)) throw new wo("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new N("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
 	c_(await o_(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
 	let g = Lm(m, t.leafNode);
-	if (g === void 0) throw new M("Could not find own leaf when processing welcome");
+	if (g === void 0) throw new N("Could not find own leaf when processing welcome");
 	let _ = {
 		leafIndex: g,
 		privateKeys: { [Y(g)]: n.hpkePrivateKey }
 	}, ee = dh(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : Bg(await Hg(await zg(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await ug(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await sg(p, l.joinerSecret, d, i)) throw new To("Could not verify confirmation tag");
+	if (!await sg(p, l.joinerSecret, d, i)) throw new wo("Could not verify confirmation tag");
 	let y = await bg(X(m.length), v, i.kdf);
-	return _o(v), _o(l.joinerSecret), [{
+	return go(v), go(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: m,
 		privatePath: te,
@@ -8922,7 +8922,7 @@ async function y_(e, t, n, r, i, a = Xg) {
 	};
 	c_(await i_(r, a.authService));
 	let u = i.rng.randomBytes(i.kdf.size), d = await dg(u, i.kdf), f = await Kh(d.confirmationKey, c, i.hash), p = await bg(1, await K(u, "encryption", i.kdf), i.kdf);
-	return _o(u), {
+	return go(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -8938,7 +8938,7 @@ async function y_(e, t, n, r, i, a = Xg) {
 }
 async function b_(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new N("No sender index found for update proposal");
+		if (r === void 0) throw new P("No sender index found for update proposal");
 		return c_(await s_(a.update.leafNode, r, n, i, o)), c_(await d_(e, a.update.leafNode, r)), Om(await t, a.update.leafNode, J(r));
 	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (c_(p_(n.remove, e)), km(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
 		c_(await f_(s.add.keyPackage, n, e, r, a, i, o));
@@ -9010,16 +9010,16 @@ function O_(e, t, n) {
 		case "member": return Rm(e, J(n.sender.leafIndex));
 		case "external": {
 			let e = k_(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new M("Received external but no external_sender extension");
+			if (e === void 0) throw new N("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new M("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new M("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new N("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new N("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new M("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new M("Commit contains no update path");
+			if (n.contentType !== "commit") throw new N("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new N("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
@@ -9027,13 +9027,13 @@ function k_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
 		let e = Zg(n.extensionData, 0);
-		if (e === void 0) throw new Co("Could not decode ExternalSender");
+		if (e === void 0) throw new So("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
 async function A_(e, t, n, r) {
-	if (n.content.contentType === "application") throw new wo("Can't make an application message public");
+	if (n.content.contentType === "application") throw new Co("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
 		let i = await Zh(e, {
 			contentTbs: Fh(n.content, "mls_public_message", t),
@@ -9053,12 +9053,12 @@ async function A_(e, t, n, r) {
 	};
 }
 async function j_(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new wo("Can't make an application message public");
+	if (r.content.contentType === "application") throw new Co("Can't make an application message public");
 	if (r.senderType === "member" && !await Qh(e, {
 		contentTbs: Fh(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new To("Could not verify membership");
-	if (!await Wh(a === void 0 ? O_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new To("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new wo("Could not verify membership");
+	if (!await Wh(a === void 0 ? O_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new wo("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -9073,7 +9073,7 @@ async function N_(e, t) {
 	let { state: n, pskIndex: r = h_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
 	e_(n);
 	let u = a ? "mls_public_message" : "mls_private_message", d = P_(n, o), f = await m_(n, d, J(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new wo("Cannot create externalCommit as a member");
+	if (f.additionalResult.kind === "externalCommit") throw new Co("Cannot create externalCommit as a member");
 	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await ah(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
@@ -9082,39 +9082,39 @@ async function N_(e, t) {
 	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
 		extensions: te
-	}, v = Bg(ee === void 0 ? n.privatePath : Vg(n.privatePath, await i.hpke.exportPrivateKey(ee)), await Hg(Lg(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Rg(h, q(y.nodeIndex), y.secret, i.kdf), { signature: re, framedContent: x } = await Jh(n.groupContext, u, {
+	}, v = Bg(ee === void 0 ? n.privatePath : Vg(n.privatePath, await i.hpke.exportPrivateKey(ee)), await Hg(Lg(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Rg(h, q(y.nodeIndex), y.secret, i.kdf), { signature: x, framedContent: S } = await Jh(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), S = await g_(ne, u, x, re, await Um(h, i.hash), n.confirmationTag, i.hash), C = await fg(n.keySchedule.initSecret, b, S, f.pskSecret, i.kdf), ie = await Kh(C.keySchedule.confirmationKey, S.confirmedTranscriptHash, i.hash), [ae, w, T] = await z_(a, n, c, x, {
-		contentType: x.contentType,
-		signature: re,
-		confirmationTag: ie
-	}, i), oe = await F_(s, S, ie, n, h, i, C, f, _, l), se = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, c, n.signaturePrivateKey, i.signature), C = await g_(ne, u, S, x, await Um(h, i.hash), n.confirmationTag, i.hash), w = await fg(n.keySchedule.initSecret, b, C, f.pskSecret, i.kdf), re = await Kh(w.keySchedule.confirmationKey, C.confirmedTranscriptHash, i.hash), [ie, T, E] = await z_(a, n, c, S, {
+		contentType: S.contentType,
+		signature: x,
+		confirmationTag: re
+	}, i), ae = await F_(s, C, re, n, h, i, w, f, _, l), oe = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [ce, le] = S_(n), ue = {
-		groupContext: S,
+	}, [se, ce] = S_(n), le = {
+		groupContext: C,
 		ratchetTree: h,
-		secretTree: await bg(X(h.length), C.encryptionSecret, i.kdf),
-		keySchedule: C.keySchedule,
+		secretTree: await bg(X(h.length), w.encryptionSecret, i.kdf),
+		keySchedule: w.keySchedule,
 		privatePath: v,
 		unappliedProposals: {},
-		historicalReceiverData: ce,
-		confirmationTag: ie,
+		historicalReceiverData: se,
+		confirmationTag: re,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: se,
+		groupActiveState: oe,
 		clientConfig: n.clientConfig
 	};
-	return _o(b), _o(C.encryptionSecret), _o(C.joinerSecret), {
-		newState: ue,
-		welcome: oe,
-		commit: ae,
+	return go(b), go(w.encryptionSecret), go(w.joinerSecret), {
+		newState: le,
+		welcome: ae,
+		commit: ie,
 		consumed: [
-			...T,
-			...le,
+			...E,
+			...ce,
 			n.keySchedule.initSecret
 		]
 	};
@@ -9122,7 +9122,7 @@ async function N_(e, t) {
 function P_(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: ho(e)
+		reference: mo(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
@@ -9206,7 +9206,7 @@ async function B_(e, t, n, r, i, a, o) {
 			pathSecret: await qp(i, "UpdatePathNode", z(Jp)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new N("No overlap between provided private keys and update path");
+	throw new P("No overlap between provided private keys and update path");
 }
 function V_(e, t) {
 	let n = new Set(t);
@@ -9278,7 +9278,7 @@ var H_ = V([
 })), $_ = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
 async function ev(e, t, n, r, i = $_) {
-	if (t.content.epoch < e.groupContext.epoch) throw new M("Cannot process message, epoch too old");
+	if (t.content.epoch < e.groupContext.epoch) throw new N("Cannot process message, epoch too old");
 	let a = await j_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
@@ -9301,7 +9301,7 @@ async function ev(e, t, n, r, i = $_) {
 	return tv(e, a, "mls_public_message", n, i, r);
 }
 async function tv(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new M("Could not validate epoch");
+	if (t.content.epoch !== e.groupContext.epoch) throw new N("Could not validate epoch");
 	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await m_(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
@@ -9314,10 +9314,10 @@ async function tv(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new M("Cannot verify commit leaf node because no commiter leaf index found");
+		if (n === void 0) throw new N("Cannot verify commit leaf node because no commiter leaf index found");
 		c_(await s_(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), c_(await d_(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new M("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new N("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -9332,14 +9332,14 @@ async function tv(e, t, n, r, i, a) {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
 	} : e.groupContext, [u, d, f] = await nv(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Tm(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Um(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new M("Received content as commit, but not auth");
+	if (t.auth.contentType !== "commit") throw new N("Received content as commit, but not auth");
 	let m = await g_(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await fg(h, d, m, s.pskSecret, a.kdf);
-	if (!await qh(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new To("Could not verify confirmation tag");
+	if (!await qh(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new wo("Could not verify confirmation tag");
 	let _ = await bg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: ee
 	}, [ne, v] = S_(e);
-	_o(d), _o(g.joinerSecret), _o(g.encryptionSecret);
+	go(d), go(g.joinerSecret), go(g.encryptionSecret);
 	let y = [...v, h];
 	return {
 		newState: {
@@ -9391,7 +9391,7 @@ async function nv(e, t, n, r, i, a, o, s) {
 }
 async function rv(e, t, n, r, i, a, o) {
 	let s = await B_(e, t.privatePath, n, r, i, a, o), c = await zg(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Bg(t.privatePath, await Hg(c, t.privatePath.leafIndex, o)), u = c[lm(X(e.length))];
-	if (u === void 0) throw new N("Could not find secret for root");
+	if (u === void 0) throw new P("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
@@ -9417,7 +9417,7 @@ async function lv(e, t, n, r = null) {
 	try {
 		for (let [t, n] of o) {
 			let r = cv(e.ratchetTree[Number(t)]);
-			if (r && !x(await Bo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
+			if (r && !S(await zo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
 		}
 		return new uv({
 			...e,
@@ -9451,7 +9451,7 @@ var uv = class {
 			index: t / 2,
 			...ov(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [ie((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [re((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
@@ -9489,12 +9489,12 @@ var uv = class {
 	async process(e) {
 		let { publicMessage: t } = av(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(n.epoch) !== this.epoch || !x(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(n.epoch) !== this.epoch || !S(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
 		let { newState: r } = await ev(this.state, t, Kg, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
 		let { leafIndex: i } = n.sender, a = await lv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
-		if (!o || !s || !x(o.credential, s.credential) || !x(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
+		if (!o || !s || !S(o.credential, s.credential) || !S(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
@@ -9519,7 +9519,7 @@ async function fv(e, t, n) {
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [ko],
+		ciphersuites: [Oo],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
@@ -9537,7 +9537,7 @@ async function fv(e, t, n) {
 	};
 }
 async function pv() {
-	let e = await zo();
+	let e = await Ro();
 	return {
 		newApplicant: async (t) => fv(e, await e.signature.keygen(), t),
 		inspect: async (t) => dv(av(t, "mls_key_package").keyPackage, e)
@@ -9546,7 +9546,7 @@ async function pv() {
 // src/lib/e2ee/support.ts
 var mv;
 function hv() {
-	return mv ??= gv().catch((e) => (E("e2ee unsupported", String(e)), mv = void 0, null)), mv;
+	return mv ??= gv().catch((e) => (D("e2ee unsupported", String(e)), mv = void 0, null)), mv;
 }
 async function gv() {
 	let [e, t] = await Promise.all([(async () => {
@@ -9565,7 +9565,7 @@ function _v(e, t) {
 		let a = e.get().consent.pending.length > 0;
 		a !== n && (n = a, t("withhold", { withheld: a }).catch((e) => {
 			let { code: t, retryAfterMs: a } = u(e);
-			E("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
+			D("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
 		}));
 	}, a = e.subscribe(i);
 	return () => {
@@ -9605,7 +9605,7 @@ var Sv = 200, Cv = 6, wv = 2e4, Tv = [
 	restart(e) {
 		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > wv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
-				E("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
+				D("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
 			}, Sv * 2 ** this.doublings - Sv / 2 + e);
 		}, this.intervalMs + Sv / 2));
 	}
@@ -9778,7 +9778,7 @@ var Jv = class {
 		}
 		this.socket = i;
 		let a = (e, n) => {
-			E("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
+			D("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
 		}, o = (e) => {
 			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
 				this.timeouts++, a("timeout", 0);
@@ -9842,12 +9842,12 @@ var Jv = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), this.resumedAt = Date.now(), E("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), this.resumedAt = Date.now(), D("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
-						this.handler.status("open");
+						this.handler.status("open"), this.handler.resumed?.(e);
 					},
 					reject: (e) => {
-						E("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, zv.length)), qv(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						D("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, zv.length)), qv(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9874,7 +9874,7 @@ var Jv = class {
 		} catch {
 			return "not json";
 		}
-		return t.type === "keepalive" ? (this.keepalive.intervalMs = Number(t.nextMs) || 0, "") : (this.received++, t.re === void 0 ? t.seq === void 0 || this.state !== "open" ? "unexpected frame" : (t.type === "whiteboard" && t.seq === 0 && this.handler.event(t), t.seq <= this.lastSeq ? "" : t.seq === this.lastSeq + 1 ? (this.lastSeq = t.seq, this.handler.event(t), "") : "gap") : (this.reply(t.re, t), ""));
+		return t.type === "keepalive" ? (this.keepalive.intervalMs = Number(t.nextMs) || 0, "") : (this.received++, t.re === void 0 ? t.seq === void 0 || this.state !== "open" ? "unexpected frame" : (t.seq === 0 && (t.type === "whiteboard" || t.type === "reaction") && this.handler.event(t), t.seq <= this.lastSeq ? "" : t.seq === this.lastSeq + 1 ? (this.lastSeq = t.seq, this.handler.event(t), "") : "gap") : (this.reply(t.re, t), ""));
 	}
 	reply(e, t) {
 		let n = this.pending.get(e);
@@ -9993,7 +9993,7 @@ var Jv = class {
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new l(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (E("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new l(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (D("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new l(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
@@ -10071,7 +10071,7 @@ var iy = 1e3, ay = class {
 	update(e) {
 		if (!e || this.stopped.signal.aborted) return;
 		let t = this.current;
-		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (E("server address changed", this.current), this.moved());
+		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (D("server address changed", this.current), this.moved());
 	}
 }, oy = 2e3, sy = 1e5, cy = .3, ly = 3, uy = 30, dy = 150, fy = 1e4, py = class {
 	congested = 0;
@@ -10110,9 +10110,9 @@ var iy = 1e3, ay = class {
 			rtcpMuxPolicy: "require",
 			...t.frames && Vu
 		}), this.serverAddress = new ay(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.watchCamera(), this.pc.oniceconnectionstatechange = () => {
-			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), E("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), D("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
-			E("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
+			D("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
 		};
 	}
 	async answer(e) {
@@ -10166,7 +10166,7 @@ var iy = 1e3, ay = class {
 				iceServers: e
 			});
 		} catch (e) {
-			E("setConfiguration refused", String(e));
+			D("setConfiguration refused", String(e));
 		}
 	}
 	transceiver(e) {
@@ -10178,11 +10178,11 @@ var iy = 1e3, ay = class {
 	}
 	async limitAudio() {
 		let e = this.sender("microphone"), t = e?.getParameters(), n = t?.encodings?.[0], { maxBitrate: r } = this.audioLimit;
-		e && t && n && n.maxBitrate !== r && (E("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => E("setParameters refused", String(e))));
+		e && t && n && n.maxBitrate !== r && (D("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => D("setParameters refused", String(e))));
 	}
 	async watchCamera() {
 		for (; this.pc.signalingState !== "closed";) {
-			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && ct(r.values(), t);
+			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && st(r.values(), t);
 			i?.height !== this.reducedCamera?.height && (this.reducedCamera = i, this.after(() => this.tune("camera"))), await new Promise((e) => setTimeout(e, my));
 		}
 	}
@@ -10192,17 +10192,17 @@ var iy = 1e3, ay = class {
 		if (!t || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = ot(e, r.length, {
+		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = at(e, r.length, {
 			width: i,
 			height: a
-		}, o, nt.get(t.track));
+		}, o, tt.get(t.track));
 		r.forEach((e, t) => Object.assign(e, s[t]));
 		let c = this.hooks.modeFor(e);
 		c && r.length === 1 && Object.assign(r[0], { scalabilityMode: c }), e === "screen" && (n.degradationPreference = "maintain-resolution");
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			E("setParameters refused", String(e));
+			D("setParameters refused", String(e));
 		}
 	}
 	after(e) {
@@ -10246,7 +10246,7 @@ var iy = 1e3, ay = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, E("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
+		this.asking || this.stopped || (this.asking = !0, D("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
 			this.asking = !1, this.connected || this.later(_y);
 		}));
 	}
@@ -10255,23 +10255,98 @@ var iy = 1e3, ay = class {
 			this.connected || this.stopped || (++this.asks > vy ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, by = {
+}, by = 1e3, xy = class {
+	signaling;
+	views;
+	select;
+	requested = /* @__PURE__ */ new Set();
+	standing = null;
+	isSupported = !0;
+	constructor(e, t, n) {
+		this.signaling = e, this.views = t, this.select = n;
+	}
+	update() {
+		let e = this.select();
+		if (!e) return;
+		let t = e.wantsAll && this.isSupported;
+		t && !this.standing && this.startStanding(), !t && this.standing && this.endStanding(), t || this.requestTracks(new Set(e.wanted));
+	}
+	forgetTracks() {
+		this.requested.clear();
+	}
+	confirmStanding(e) {
+		!e && this.standing && (this.dropStanding(), this.update());
+	}
+	startStanding() {
+		let e = this.standing = Symbol();
+		this.signaling.request("subscribe", {
+			tracks: [],
+			standing: {
+				audio: !0,
+				video: !0,
+				view: {
+					width: 0,
+					height: 0
+				}
+			}
+		}).then((t) => {
+			this.standing !== e || t.standing || (this.isSupported = !1, this.confirmStanding(!1));
+		}, (t) => {
+			this.standing === e && this.dropStanding(), this.retryAfter(t);
+		}), this.views.setHiddenByDefault(!0);
+	}
+	dropStanding() {
+		this.standing = null, this.requested.clear(), this.views.setHiddenByDefault(!1);
+	}
+	endStanding() {
+		this.dropStanding(), this.signaling.request("subscribe", {
+			tracks: [],
+			standing: {}
+		}).then(async () => {
+			let e = this.select(), t = e?.present.filter((t) => !e.wanted.includes(t)) ?? [];
+			for (let e of Sy(t)) await this.signaling.request("unsubscribe", { tracks: e });
+		}).catch((e) => {
+			this.standing ??= Symbol(), this.retryAfter(e);
+		});
+	}
+	requestTracks(e) {
+		for (let t of this.requested) e.has(t) || this.requested.delete(t);
+		for (let t of Sy([...e].filter((e) => !this.requested.has(e)))) {
+			for (let e of t) this.requested.add(e);
+			this.signaling.request("subscribe", { tracks: t }).catch((e) => {
+				for (let e of t) this.requested.delete(e);
+				this.retryAfter(e);
+			});
+		}
+	}
+	retryAfter(e) {
+		let { code: t, retryAfterMs: n } = u(e);
+		D("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || by);
+	}
+};
+function Sy(e) {
+	let t = uu.tracksPerRequest;
+	return Array.from({ length: Math.ceil(e.length / t) }, (n, r) => e.slice(r * t, (r + 1) * t));
+}
+// src/lib/meeting/views.ts
+var Cy = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, xy = 200, Sy = 1e3, Cy = 16;
-function wy(e, t) {
+}, wy = 200, Ty = 1e3, Ey = 16;
+function Dy(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? by);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Cy);
 	return n;
 }
-var Ty = class {
+var Oy = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
 	timer;
 	due = Infinity;
 	sentAt = -Infinity;
+	isHiddenByDefault = !1;
 	constructor(e) {
 		this.send = e;
 	}
@@ -10280,16 +10355,22 @@ var Ty = class {
 		for (let t of this.told.keys()) e.has(t) || this.told.delete(t);
 		let t = this.changes();
 		if (t.length === 0) return;
-		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + xy - performance.now() : xy);
+		let n = t.some((e) => e.width > 0 && this.findTold(e.track)?.width === 0);
+		this.schedule(n ? this.sentAt + wy - performance.now() : wy);
+	}
+	setHiddenByDefault(e) {
+		this.isHiddenByDefault = e, this.told.clear(), this.schedule(0);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
 	}
+	findTold(e) {
+		return this.told.get(e) ?? (this.isHiddenByDefault ? ky(e, Cy) : void 0);
+	}
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Ey(t, n), i = this.told.get(t);
+			let r = ky(t, n), i = this.findTold(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -10299,8 +10380,9 @@ var Ty = class {
 		t >= this.due || (clearTimeout(this.timer), this.due = t, this.timer = setTimeout(() => this.flush(), Math.max(0, e)));
 	}
 	flush() {
-		this.due = Infinity, this.sentAt = performance.now();
+		this.due = Infinity;
 		let e = this.changes();
+		e.length > 0 && (this.sentAt = performance.now());
 		for (let t = 0; t < e.length; t += uu.tracksPerRequest) {
 			let n = e.slice(t, t + uu.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
@@ -10308,14 +10390,17 @@ var Ty = class {
 		}
 	}
 	failed(e, t) {
-		if (E("view failed", t.code), t.code !== "session_gone") {
-			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Sy);
+		if (D("view failed", t.code), t.code !== "session_gone") {
+			for (let t of e) this.told.get(t.track) === t && this.told.set(t.track, {
+				...t,
+				width: -1
+			});
+			this.schedule(t.retryAfterMs || Ty);
 		}
 	}
 };
-function Ey(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Cy) * Cy, uu.viewPixels), a = {
+function ky(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Ey) * Ey, uu.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -10323,7 +10408,7 @@ function Ey(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var Dy = {
+var Ay = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -10332,7 +10417,7 @@ var Dy = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, Oy = 1, ky = 4e3, Ay = 3e5, jy = 3, My = /* @__PURE__ */ new Set([
+}, jy = 1, My = 4e3, Ny = 3e5, Py = 3, Fy = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -10347,11 +10432,11 @@ var Dy = {
 	"e2ee_unsupported",
 	"e2ee_downgrade",
 	"no_webrtc"
-]), Ny = 6, Py = 2, Fy = 5e3, Iy = 1500, Ly = 500, Ry = 600, zy = (e) => new Promise((t) => setTimeout(t, e)), By = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Vy = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), Iy = 6, Ly = 2, Ry = 5e3, zy = 1500, By = 500, Vy = 600, Hy = (e) => new Promise((t) => setTimeout(t, e)), Uy = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Wy = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), Hy = ({ message: e }) => e.includes("database is unavailable"), Uy = class {
+].includes(e), Gy = ({ message: e }) => e.includes("database is unavailable"), Ky = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	store;
@@ -10371,7 +10456,7 @@ var Dy = {
 	packets = null;
 	views = null;
 	sizes = /* @__PURE__ */ new Map();
-	subscribed = /* @__PURE__ */ new Set();
+	subscriptions = null;
 	inVain = 0;
 	counts = {
 		offers: 0,
@@ -10384,7 +10469,7 @@ var Dy = {
 	accountRejoin = -1;
 	stay = 0;
 	constructor(e, t, n, r, i) {
-		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new qt(e, r.asksConsent);
+		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new Kt(e, r.asksConsent);
 	}
 	get peer() {
 		return this.peerNow;
@@ -10402,11 +10487,11 @@ var Dy = {
 			} catch (s) {
 				if (t !== this.stay) throw new l("interrupted");
 				let c = u(s);
-				if (e && Vy(c) && Hy(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
+				if (e && Wy(c) && Gy(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
 				else if (c.code === "lobby") i = await this.knock();
-				else if (By(c) && a++ < Ny) await zy(Math.max(c.retryAfterMs, Kv(a, Math.random)));
-				else if (e && Vy(c)) await this.countDown(c);
-				else if (c.code === "network" && Date.now() - n > Fy && o++ < Py) E("join timed out");
+				else if (Uy(c) && a++ < Iy) await Hy(Math.max(c.retryAfterMs, Kv(a, Math.random)));
+				else if (e && Wy(c)) await this.countDown(c);
+				else if (c.code === "network" && Date.now() - n > Ry && o++ < Ly) D("join timed out");
 				else throw s;
 			}
 			if (t !== this.stay) throw new l("interrupted");
@@ -10417,8 +10502,8 @@ var Dy = {
 		for (let t = r - Date.now(); t > 0 && n === this.stay; t = r - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(t / 1e3),
-			awaitsDatabase: Hy(e)
-		}), await zy(t % 1e3 || 1e3);
+			awaitsDatabase: Gy(e)
+		}), await Hy(t % 1e3 || 1e3);
 		t || this.endCountDown(n);
 	}
 	endCountDown(e) {
@@ -10430,7 +10515,7 @@ var Dy = {
 	async knock() {
 		let { room: e, name: t } = this.store.get(), n = new Qv(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? Oy : void 0,
+			e2ee: this.encrypts ? jy : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -10462,12 +10547,14 @@ var Dy = {
 			joined: (e) => this.joined(d, e, o, s),
 			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, c),
 			status: (e) => this.signaling === d && this.status(e),
+			resumed: (e) => this.signaling === d && this.subscriptions?.confirmStanding(!!e.standing),
 			lost: (e) => this.signaling === d && this.lost(e)
 		});
 		this.signaling = d, this.encrypts = !!s, await d.join({
 			token: a,
 			name: i,
 			publish: o,
+			transientReactions: !0,
 			data: this.entry.data,
 			...this.acceptsFallback && { unencrypted: !0 },
 			client: this.entry.client,
@@ -10475,12 +10562,12 @@ var Dy = {
 			...e && { pass: e },
 			...n === this.automaticStay && { rejoin: !0 },
 			...s && {
-				e2ee: Oy,
+				e2ee: jy,
 				features: [
-					...kt,
+					...Ot,
 					"call-resumption",
 					"viewers-2",
-					...Ze() ? ["av1"] : []
+					...Xe() ? ["av1"] : []
 				]
 			}
 		}, t).catch((e) => {
@@ -10496,7 +10583,7 @@ var Dy = {
 	async ask(e, t) {
 		let n = this.encryption?.text ?? this.plain;
 		if (!n) throw new l("session_gone");
-		let r = this.encryption?.telephones, [i, a] = St({
+		let r = this.encryption?.telephones, [i, a] = xt({
 			type: e,
 			...t
 		}, this.store.get().knocks);
@@ -10558,7 +10645,7 @@ var Dy = {
 		await this.ask("chat", {
 			text: e,
 			everywhere: t,
-			archivable: Ct(this.store.get())
+			archivable: St(this.store.get())
 		});
 	}
 	async editLine(e, t) {
@@ -10603,7 +10690,7 @@ var Dy = {
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
-			sealed: S(r)
+			sealed: C(r)
 		});
 	}
 	async stopRecording() {
@@ -10631,12 +10718,12 @@ var Dy = {
 	joined(e, t, n, r) {
 		if (this.signaling !== e) return;
 		let i = t.encryption;
-		if (Qt(i ? en(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
-		E("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Ty((t) => e.request("view", { views: t })), this.inVain++;
+		if (Zt(i ? $t(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
+		D("joined", t.participant), this.views = new Oy((t) => e.request("view", { views: t })), this.subscriptions = new xy(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
 		let a = new yy({
 			restart: () => (e.checkPath(), e.request("restart", {})),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < jy ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < Py ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && ["new", "connecting"].includes(c.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -10646,13 +10733,13 @@ var Dy = {
 			}
 		});
 		this.encryption = r && i ? this.encrypt(e, r, t) : null;
-		let o = this.encryption ? null : new Ht(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new hy(t.iceServers, {
+		let o = this.encryption ? null : new Vt(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new hy(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => s(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && a.ice(e),
-			serverMoved: () => e.probe(Ly),
+			serverMoved: () => e.probe(By),
 			failed: () => a.server("failed")
 		});
 		this.recovery = a, this.packets = new ny(), this.packets.watch(c.pc, () => e.checkPath()), this.peerNow = c, this.plain = o, this.stopReporting = _v(this.store, (t, n) => e.request(t, n));
@@ -10662,7 +10749,7 @@ var Dy = {
 			reply: t
 		}), this.encryption && i ? this.encryption.start(i) : this.store.dispatch({
 			type: "encryption",
-			update: un(i)
+			update: ln(i)
 		}), o?.start(i ? "client" : "policy", (e) => c.setTrack(e, s(this.publishing.trackFor(e)))), this.publishing.attach({
 			setTrack: (e, t) => c.setTrack(e, s(t)),
 			mute: (t, n) => e.request("mute", {
@@ -10684,7 +10771,7 @@ var Dy = {
 			entered: this.entry.observeEpochs?.(),
 			unencryptable: (e) => this.publishing.stopUnencryptable(e),
 			failed: (t) => {
-				E("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				D("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			}
 		});
 	}
@@ -10700,23 +10787,23 @@ var Dy = {
 				this.counts.offers++, this.answer(e);
 				return;
 			case "media":
-				E("media", e.state), this.recovery?.server(e.state);
+				D("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				E("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				D("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				zn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				Rn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && zn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && Rn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -10730,11 +10817,11 @@ var Dy = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), ky);
+				}), My);
 				return;
 			}
 			case "moved":
-				E("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.playSound();
+				D("moved", e.room), this.subscriptions?.forgetTracks(), this.signaling && this.readHistory(this.signaling), this.playSound();
 				break;
 			case "role":
 				this.entry.keep(t.room, this.lastPass = e.pass), e.role === t.role ? this.hooks.linksReset?.() : this.hooks.role(e.role);
@@ -10758,10 +10845,10 @@ var Dy = {
 		this.subscribe();
 	}
 	readHistory(e) {
-		Ye(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
+		Je(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => E("no history", u(e).code));
+		}), (e) => D("no history", u(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -10770,42 +10857,35 @@ var Dy = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			E("offer", e.number);
+			D("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), E("answered", e.number);
+				}), D("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
 				let n = u(e);
-				E("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				D("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
 	show() {
-		this.views?.show(wy(this.store.get(), this.sizes));
+		this.views?.show(Dy(this.store.get(), this.sizes));
 	}
 	subscribe() {
-		this.show(), queueMicrotask(() => {
-			let e = this.signaling;
-			if (!e || this.encryption?.started === !1) return;
-			let t = new Set((this.entry.selectTracks ?? Vn)(this.store.get()));
-			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
-			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += uu.tracksPerRequest) {
-				let r = n.slice(t, t + uu.tracksPerRequest);
-				for (let e of r) this.subscribed.add(e);
-				e.request("subscribe", { tracks: r }).catch((t) => {
-					if (E("subscribe failed", u(t).code), this.signaling !== e) return;
-					for (let e of r) this.subscribed.delete(e);
-					let { code: n, retryAfterMs: i } = u(t);
-					(n === "rate_limited" || n === "internal") && setTimeout(() => this.subscribe(), i || 1e3);
-				});
-			}
-		});
+		this.show(), queueMicrotask(() => this.subscriptions?.update());
+	}
+	selectTracks() {
+		if (this.encryption?.started === !1) return null;
+		let e = this.store.get(), t = Bn(e);
+		return {
+			present: t,
+			wanted: this.entry.selectTracks?.(e) ?? t,
+			wantsAll: Je(e, "subscribe") && (this.entry.wantsAllTracks?.() ?? !0)
+		};
 	}
 	receiversChanged(e) {
 		this.peerNow === e && (this.store.dispatch({ type: "receivers" }), this.playSound());
@@ -10823,18 +10903,18 @@ var Dy = {
 			this.resumeGrace = setTimeout(() => this.store.dispatch({
 				type: "link",
 				link: "resuming"
-			}), Iy);
+			}), zy);
 			return;
 		}
 		this.counts.resumes++;
 		let { packets: t, recovery: n } = this;
-		setTimeout(() => t?.hasStopped && n?.networkChanged(), Ry), this.store.get().link === "resuming" && (this.store.dispatch({
+		setTimeout(() => t?.hasStopped && n?.networkChanged(), Vy), this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back());
 	}
 	lost(e) {
-		switch (E("session lost", e), e) {
+		switch (D("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -10856,8 +10936,8 @@ var Dy = {
 			type: "media",
 			media: "connecting"
 		});
-		let o = Date.now() + Ay;
-		await zy(e);
+		let o = Date.now() + Ny;
+		await Hy(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -10866,14 +10946,14 @@ var Dy = {
 			} catch (n) {
 				if (t !== this.stay) return;
 				let r = u(n);
-				if (E("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
+				if (D("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
 				if (r.code === "removed") return this.removed("removed", r.detail);
 				if (r.detail === "replaced") return this.over("replaced");
-				if (My.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
-				Hy(r) && this.store.dispatch({
+				if (Fy.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
+				Gy(r) && this.store.dispatch({
 					type: "link",
 					link: "rejoining"
-				}), Vy(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await zy(Math.max(r.retryAfterMs, Gv(e, Math.random)));
+				}), Wy(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await Hy(Math.max(r.retryAfterMs, Gv(e, Math.random)));
 			}
 		}
 	}
@@ -10896,12 +10976,12 @@ var Dy = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, Wy = {
+}, qy = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function Gy(e, t) {
-	for (let n of (t && Wy[e]) ?? []) {
+async function Jy(e, t) {
+	for (let n of (t && qy[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -10922,18 +11002,18 @@ async function Gy(e, t) {
 	return "";
 }
 // src/lib/pageevents.ts
-function Ky(e) {
+function Yy(e) {
 	for (let t of [
 		"click",
 		"touchend",
 		"keydown"
 	]) globalThis.addEventListener?.(t, e, { capture: !0 });
 }
-function qy(e, t) {
+function Xy(e, t) {
 	globalThis.document?.addEventListener("visibilitychange", () => document.hidden || e(), { signal: t });
 }
 // src/lib/store.ts
-function Jy(e, t) {
+function Zy(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -10955,7 +11035,7 @@ function Jy(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var Yy = class {
+var Qy = class {
 	video;
 	live;
 	shown = "";
@@ -10964,20 +11044,20 @@ var Yy = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), Zy(this.video, null), !n)) return;
-		Zy(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), eb(this.video, null), !n)) return;
+		eb(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function Xy(e, { mode: t }) {
+function $y(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function Zy(e, t) {
+function eb(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var Qy = class {
+var tb = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -11055,7 +11135,7 @@ var Qy = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = $y(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = nb(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -11068,7 +11148,7 @@ var Qy = class {
 		this.changed(e);
 	}
 };
-function $y({ video: e, width: t, height: n }) {
+function nb({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -11079,25 +11159,25 @@ function $y({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var eb = {
+var rb = {
 	meeting: !1,
 	call: !1
-}, tb = !1, nb = null, rb = !1;
-function ib(e, t = "meeting") {
-	eb[t] !== e && (eb[t] = e, tb = eb.meeting || eb.call, ab());
+}, ib = !1, ab = null, ob = !1;
+function sb(e, t = "meeting") {
+	rb[t] !== e && (rb[t] = e, ib = rb.meeting || rb.call, cb());
 }
-async function ab() {
-	rb || (tb ? nb || document.hidden || !("wakeLock" in navigator) || (rb = !0, nb = await navigator.wakeLock.request("screen").catch(() => null), rb = !1, nb?.addEventListener("release", () => {
-		nb = null;
-	}), tb || await ab()) : (await nb?.release().catch(() => void 0), nb = null));
+async function cb() {
+	ob || (ib ? ab || document.hidden || !("wakeLock" in navigator) || (ob = !0, ab = await navigator.wakeLock.request("screen").catch(() => null), ob = !1, ab?.addEventListener("release", () => {
+		ab = null;
+	}), ib || await cb()) : (await ab?.release().catch(() => void 0), ab = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void ab());
+globalThis.document?.addEventListener("visibilitychange", () => void cb());
 // src/lib/captions/passages.ts
-var ob = 330;
-function sb(e) {
-	return (Nt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
+var lb = 330;
+function ub(e) {
+	return (Mt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var cb = class {
+var db = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -11108,7 +11188,7 @@ var cb = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = sb(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = ub(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -11120,7 +11200,7 @@ var cb = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), ob) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), lb) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -11132,24 +11212,24 @@ var cb = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function lb() {
+function fb() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function ub(e) {
-	return await lb()?.available({
+async function pb(e) {
+	return await fb()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function db(e) {
-	return await lb()?.install({
+async function mb(e) {
+	return await fb()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function fb(e, t, n, r) {
-	let i = lb();
+function hb(e, t, n, r) {
+	let i = fb();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -11174,16 +11254,16 @@ function fb(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var pb = 500, mb = 3, hb = 20, gb = 6e4, _b = /* @__PURE__ */ new Set([
+var gb = 500, _b = 3, vb = 20, yb = 6e4, bb = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), vb = (e) => new Promise((t) => setTimeout(t, e)), yb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function bb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), xb = (e) => new Promise((t) => setTimeout(t, e)), Sb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function Cb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var xb = class {
+var wb = class {
 	context;
 	language;
 	onFailure;
@@ -11195,7 +11275,7 @@ var xb = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, ub(t).then((t) => {
+		this.context = e, this.language = t, this.onFailure = n, pb(t).then((t) => {
 			t !== "available" && this.fail(new l("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
@@ -11208,8 +11288,8 @@ var xb = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		yb(e) && t !== this.announcement.sender && this.announce(t);
-		let n = yb(e) && this.announcement.isAccepted && bb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		Sb(e) && t !== this.announcement.sender && this.announce(t);
+		let n = Sb(e) && this.announcement.isAccepted && Cb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -11224,21 +11304,21 @@ var xb = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && yb(this.context.store.get()) && this.fail(u(e));
+			this.announcement === t && Sb(this.context.store.get()) && this.fail(u(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new cb((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new db((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let i = vb(pb << r), a = await fb(e, this.language, n, (e, n) => {
+			let i = xb(gb << r), a = await hb(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = a ? r + 1 : 0, r === mb) return this.fail(new l("speech_failed", a));
+			if (t.finish(), r = a ? r + 1 : 0, r === _b) return this.fail(new l("speech_failed", a));
 			await i;
 		}
 	}
@@ -11246,7 +11326,7 @@ var xb = class {
 		let { store: n, room: r } = this.context, i = performance.now(), a = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < gb : a++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < yb : a++ === 0);
 		}, async () => {
 			if (!this.announcement.isAccepted) throw new l("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - i);
@@ -11257,7 +11337,7 @@ var xb = class {
 				language: this.language
 			});
 		}).catch((e) => {
-			E("caption dropped", u(e).code), u(e).code === "forbidden" && this.fail(u(e));
+			D("caption dropped", u(e).code), u(e).code === "forbidden" && this.fail(u(e));
 		});
 	}
 	async repeatRequest(e, t) {
@@ -11266,11 +11346,11 @@ var xb = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = u(e);
-			if (n === hb || !_b.has(t)) throw e;
-			await vb(Math.max(r, n * 1e3));
+			if (n === vb || !bb.has(t)) throw e;
+			await xb(Math.max(r, n * 1e3));
 		}
 	}
-}, Sb = class {
+}, Tb = class {
 	context;
 	own = null;
 	stops = 0;
@@ -11286,26 +11366,26 @@ var xb = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await ub(e) !== "available" && !await db(e)) throw new l("speech_unavailable");
-		n === this.stops && (this.own = new xb(this.context, e, t));
+		if (await pb(e) !== "available" && !await mb(e)) throw new l("speech_unavailable");
+		n === this.stops && (this.own = new wb(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, Cb = "sotto data 1", wb = 6e4, Tb = 3e4, Eb = 12, Db = 64, Ob = new TextDecoder("utf-8", {
+}, Eb = "sotto data 1", Db = 6e4, Ob = 3e4, kb = 12, Ab = 64, jb = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), kb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function Ab({ mls: e }, { label: t, sender: n }, r) {
-	return y(v(Cb), e.authenticator, re(v(t)), re(v(n)), r);
+}), Mb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function Nb({ mls: e }, { label: t, sender: n }, r) {
+	return y(v(Eb), e.authenticator, x(v(t)), x(v(n)), r);
 }
-async function jb(e, t, n) {
+async function Pb(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(Eb)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, Db), r.subarray(Db)];
-	if (!await Ea(new Uint8Array(kb(e, t.sender)?.signatureKey ?? []), Ab(e, t, a), i)) throw Error("invalid signature");
-	let o = new T(a), [s, c, l] = [
+		iv: n.take(kb)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, Ab), r.subarray(Ab)];
+	if (!await Ta(new Uint8Array(Mb(e, t.sender)?.signatureKey ?? []), Nb(e, t, a), i)) throw Error("invalid signature");
+	let o = new E(a), [s, c, l] = [
 		o.integer(6),
 		o.bytes16(),
 		o.bytes16()
@@ -11313,20 +11393,20 @@ async function jb(e, t, n) {
 	if (c.length > 128 || o.left > 6e4) throw Error("too large");
 	return {
 		sequence: s,
-		topic: Ob.decode(c),
-		to: Ob.decode(l),
+		topic: jb.decode(c),
+		to: jb.decode(l),
 		payload: o.take(o.left)
 	};
 }
-var Mb = class {
+var Fb = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", v(Cb), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", v(Eb), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), Tb), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), Ob), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -11337,45 +11417,45 @@ var Mb = class {
 		return new Set(Array.from(this.epochs.get(e)?.members.values() ?? [], ({ participant: e }) => e));
 	}
 	isEarly(e) {
-		return e.length >= 4 && new T(e).integer(4) > this.newest;
+		return e.length >= 4 && new E(e).integer(4) > this.newest;
 	}
 	async seal(e, t, { topic: n, to: r, payload: i }) {
 		let a = this.epochs.get(e);
 		if (!a) throw new l("e2ee_no_key");
-		if (r && !kb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
-		let o = y(b(++this.sequence, 6), re(v(n)), re(v(r)), i), s = await a.mls.sign(Ab(a, t, o)), c = crypto.getRandomValues(new Uint8Array(Eb));
+		if (r && !Mb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
+		let o = y(b(++this.sequence, 6), x(v(n)), x(v(r)), i), s = await a.mls.sign(Nb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(kb));
 		return y(b(e, 4), c, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: c
 		}, a.key, y(s, o))));
 	}
 	async open(e, t) {
-		let n = new T(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
+		let n = new E(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await jb(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await Pb(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(kb(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(Mb(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, Nb = 59e3, Pb = 16, Fb = 16 << 20, Ib = 6e4;
-async function* Lb(e) {
+}, Ib = 59e3, Lb = 16, Rb = 16 << 20, zb = 6e4;
+async function* Bb(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? v(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += Nb) yield t.subarray(e, e + Nb);
+			for (let e = 0; e < t.length; e += Ib) yield t.subarray(e, e + Ib);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var Rb = class {
+var Vb = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= Pb;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= Lb;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new l("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -11386,7 +11466,7 @@ var Rb = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: Fb }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: Rb }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -11401,7 +11481,7 @@ var Rb = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), Ib);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), zb);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new l("interrupted", t)), this.remove(e);
@@ -11409,35 +11489,35 @@ var Rb = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, zb = 8, Bb = new TextDecoder("utf-8", { ignoreBOM: !0 }), Vb = () => crypto.getRandomValues(new Uint8Array(zb));
-function Hb(e) {
+}, Hb = 8, Ub = new TextDecoder("utf-8", { ignoreBOM: !0 }), Wb = () => crypto.getRandomValues(new Uint8Array(Hb));
+function Gb(e) {
 	let t = v(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new l("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
-	return re(t);
+	return x(t);
 }
-function Ub(e, t) {
+function Kb(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? v(e) : new Uint8Array(e);
 	if (n.length > t) throw new l("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function Wb(e, t) {
+function qb(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function Gb(e, t, n) {
+function Jb(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var Kb = class {
+var Yb = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new Rb();
+	streams = new Vb();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -11451,10 +11531,10 @@ var Kb = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		Wb(n, i), Hb(e), await this.channels.send({
+		qb(n, i), Gb(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: Ub(t, wb)
+			payload: Kb(t, Db)
 		}, r);
 	}
 	flush() {
@@ -11469,10 +11549,10 @@ var Kb = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new l("bad_request", "a request needs a recipient");
-		let i = Vb(), a = y(i, Hb(t), Ub(n, Nb)), o;
+		let i = Wb(), a = y(i, Gb(t), Kb(n, Ib)), o;
 		try {
 			return await new Promise((n, s) => {
-				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + ie(i), (e, r) => {
+				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + re(i), (e, r) => {
 					e === "not_found" ? s(new l(e, `the recipient has no handler for ${t}`)) : e ? s(new l("internal", `the recipient's handler for ${t} failed`)) : n(r);
 				}), this.channels.send({
 					topic: "sotto.request",
@@ -11481,23 +11561,23 @@ var Kb = class {
 				}).catch(s);
 			});
 		} finally {
-			clearTimeout(o), this.pending.delete(e + ie(i));
+			clearTimeout(o), this.pending.delete(e + re(i));
 		}
 	}
 	onRequest(e, t) {
-		return Gb(this.requestHandlers, e, t);
+		return Jb(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		Wb(n, r);
-		let i = Vb(), a = (e, ...t) => this.channels.send({
+		qb(n, r);
+		let i = Wb(), a = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: y(i, ...t)
 		});
-		await a("stream", Hb(e), Ub(t instanceof File ? t.name : "", Nb));
+		await a("stream", Gb(e), Kb(t instanceof File ? t.name : "", Ib));
 		let { interruptions: o } = this.channels, s = 0;
 		try {
-			for await (let e of Lb(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
+			for await (let e of Bb(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
 			if (this.channels.interruptions !== o) throw new l("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw a("chunk", b(s + 1, 4)).catch(() => void 0), e;
@@ -11505,7 +11585,7 @@ var Kb = class {
 		await a("chunk", b(s, 4));
 	}
 	onStream(e, t) {
-		return Gb(this.streamHandlers, e, t);
+		return Jb(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -11513,13 +11593,13 @@ var Kb = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new T(r), a = i.take(zb);
-		if (t === "sotto.chunk") return this.streams.append(n, ie(a), i.integer(4), i.take(i.left));
-		let [o, s] = [Bb.decode(i.bytes16()), Bb.decode(i.take(i.left))];
-		t === "sotto.response" && this.pending.get(n + ie(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
+		let i = new E(r), a = i.take(Hb);
+		if (t === "sotto.chunk") return this.streams.append(n, re(a), i.integer(4), i.take(i.left));
+		let [o, s] = [Ub.decode(i.bytes16()), Ub.decode(i.take(i.left))];
+		t === "sotto.response" && this.pending.get(n + re(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
-		let l = this.streams.open(n, ie(a));
+		let l = this.streams.open(n, re(a));
 		queueMicrotask(() => c({
 			from: n,
 			name: s,
@@ -11529,26 +11609,26 @@ var Kb = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = Ub(await i?.(r, e) ?? "", Nb);
+			o = Kb(await i?.(r, e) ?? "", Ib);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
 		await this.channels.send({
 			topic: "sotto.response",
 			to: e,
-			payload: y(t, re(v(a)), o)
+			payload: y(t, x(v(a)), o)
 		}).catch(() => void 0);
 	}
-}, qb = {
+}, Xb = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, Jb = 262144, Yb = 16 << 20, Xb = 15e3, Zb = 1e4, Qb = 20;
-function $b(e) {
+}, Zb = 262144, Qb = 16 << 20, $b = 15e3, ex = 1e4, tx = 20;
+function nx(e) {
 	return new Promise((t) => {
-		setTimeout(t, Qb), e && (e.onbufferedamountlow = t);
+		setTimeout(t, tx), e && (e.onbufferedamountlow = t);
 	});
 }
-var ex = class {
+var rx = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -11565,7 +11645,7 @@ var ex = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new Mb();
+		let e = this.cipher = new Fb();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -11578,22 +11658,22 @@ var ex = class {
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? qb.lossy : qb.reliable, r = performance.now() + Xb, i = t ? 0 : performance.now() + Zb;
+		let n = t ? Xb.lossy : Xb.reliable, r = performance.now() + $b, i = t ? 0 : performance.now() + ex;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < i);) {
 				if (performance.now() > r) throw new l("network", "the data channel was not writable within 15 seconds");
-				await $b(this.channels.get(n));
+				await nx(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
 		let { interruptions: e } = this;
-		return this.enqueue(qb.reliable, async () => {
-			let t = this.channels.get(qb.reliable), { peer: n } = this.room, r = performance.now() + Xb;
+		return this.enqueue(Xb.reliable, async () => {
+			let t = this.channels.get(Xb.reliable), { peer: n } = this.room, r = performance.now() + $b;
 			if (t) {
 				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
 					if (performance.now() > r) throw new l("network", "the server did not take the queued data within 15 seconds");
-					await $b();
+					await nx();
 				}
 				if (!n || this.room.peer !== n) throw new l("session_gone");
 				if (this.interruptions !== e) throw new l("interrupted", "a failover may have lost queued data");
@@ -11617,8 +11697,8 @@ var ex = class {
 		if (o.policy === "off") throw new l("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!s) throw new l("e2ee_unsupported");
 		let c = this.obtainChannel(e);
-		if (c?.readyState !== "open" || c.bufferedAmount > Jb) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(Cb);
+		if (c?.readyState !== "open" || c.bufferedAmount > Zb) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(Eb);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new l("e2ee_consent");
 		if (n && this.hasJoiningRecipient(s, u, t.to)) return !1;
 		let f = await s.seal(u, {
@@ -11631,18 +11711,18 @@ var ex = class {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === qb.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = Jb / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === Xb.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = Zb / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + Zb, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await $b();
+		let n = performance.now() + ex, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await nx();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(qb).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(Xb).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await $b();
+			for (; t.isEarly(e) && performance.now() < i;) await nx();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -11655,17 +11735,17 @@ var ex = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(qb.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > Yb) {
+		n.startsWith(Xb.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > Qb) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + Xb;
+			let t = performance.now() + $b;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, tx = class {
+}, ix = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -11703,31 +11783,31 @@ var ex = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, nx = (e, t, n) => new tx(e, t).update(n).digest();
-nx.create = (e, t) => new tx(e, t);
+}, ax = (e, t, n) => new ix(e, t).update(n).digest();
+ax.create = (e, t) => new ix(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function rx(e, t, n) {
-	return Ws(e), n === void 0 && (n = new Uint8Array(e.outputLen)), nx(e, n, t);
+function ox(e, t, n) {
+	return Ws(e), n === void 0 && (n = new Uint8Array(e.outputLen)), ax(e, n, t);
 }
-var ix = /* @__PURE__ */ Uint8Array.of(0), ax = /* @__PURE__ */ Uint8Array.of();
-function ox(e, t, n, r = 32) {
+var sx = /* @__PURE__ */ Uint8Array.of(0), cx = /* @__PURE__ */ Uint8Array.of();
+function lx(e, t, n, r = 32) {
 	Ws(e), Hs(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = ax : Us(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = nx.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) ix[0] = e + 1, c.update(e === 0 ? ax : l).update(n).update(ix).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Js(l, ix), o.slice(0, r);
+	n === void 0 ? n = cx : Us(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = ax.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) sx[0] = e + 1, c.update(e === 0 ? cx : l).update(n).update(sx).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Js(l, sx), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function sx(e, t, n) {
+function ux(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function cx(e, t, n) {
+function dx(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var lx = class {
+var fx = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -11779,7 +11859,7 @@ var lx = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, ux = /* @__PURE__ */ Uint32Array.from([
+}, px = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -11788,7 +11868,7 @@ var lx = class {
 	2600822924,
 	528734635,
 	1541459225
-]), dx = /* @__PURE__ */ Uint32Array.from([
+]), mx = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -11853,7 +11933,7 @@ var lx = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), fx = /* @__PURE__ */ new Uint32Array(64), px = class extends lx {
+]), hx = /* @__PURE__ */ new Uint32Array(64), gx = class extends fx {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -11874,81 +11954,81 @@ var lx = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) fx[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) hx[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = fx[e - 15], n = fx[e - 2], r = Xs(t, 7) ^ Xs(t, 18) ^ t >>> 3, i = Xs(n, 17) ^ Xs(n, 19) ^ n >>> 10;
-			fx[e] = i + fx[e - 7] + r + fx[e - 16] | 0;
+			let t = hx[e - 15], n = hx[e - 2], r = Xs(t, 7) ^ Xs(t, 18) ^ t >>> 3, i = Xs(n, 17) ^ Xs(n, 19) ^ n >>> 10;
+			hx[e] = i + hx[e - 7] + r + hx[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Xs(o, 6) ^ Xs(o, 11) ^ Xs(o, 25), u = l + t + sx(o, s, c) + dx[e] + fx[e] | 0, d = (Xs(n, 2) ^ Xs(n, 13) ^ Xs(n, 22)) + cx(n, r, i) | 0;
+			let t = Xs(o, 6) ^ Xs(o, 11) ^ Xs(o, 25), u = l + t + ux(o, s, c) + mx[e] + hx[e] | 0, d = (Xs(n, 2) ^ Xs(n, 13) ^ Xs(n, 22)) + dx(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Js(fx);
+		Js(hx);
 	}
 	destroy() {
 		this.set(0, 0, 0, 0, 0, 0, 0, 0), Js(this.buffer);
 	}
-}, mx = class extends px {
-	A = ux[0] | 0;
-	B = ux[1] | 0;
-	C = ux[2] | 0;
-	D = ux[3] | 0;
-	E = ux[4] | 0;
-	F = ux[5] | 0;
-	G = ux[6] | 0;
-	H = ux[7] | 0;
+}, _x = class extends gx {
+	A = px[0] | 0;
+	B = px[1] | 0;
+	C = px[2] | 0;
+	D = px[3] | 0;
+	E = px[4] | 0;
+	F = px[5] | 0;
+	G = px[6] | 0;
+	H = px[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, hx = /* @__PURE__ */ tc(() => new mx(), /* @__PURE__ */ nc(1)), { subtle: gx } = crypto, _x = {
+}, vx = /* @__PURE__ */ tc(() => new _x(), /* @__PURE__ */ nc(1)), { subtle: yx } = crypto, bx = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, vx = {
+}, xx = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, yx = 1, bx = 204800, xx = 7948800, Sx = 16, Cx = 25, wx = 16, Tx = (e, t) => v(`sotto ${e} 1 ${t}`), Ex = b(0, 1);
-async function Dx(e, t, n) {
-	let r = new T(t);
-	if (r.integer(1) !== _x.identity) throw w();
+}, Sx = 1, Cx = 204800, wx = 7948800, Tx = 16, Ex = 25, Dx = 16, Ox = (e, t) => v(`sotto ${e} 1 ${t}`), kx = b(0, 1);
+async function Ax(e, t, n) {
+	let r = new E(t);
+	if (r.integer(1) !== bx.identity) throw T();
 	let i = r.bytes16(), a = r.integer(1);
-	if (a < 1 || a > 5) throw w();
+	if (a < 1 || a > 5) throw T();
 	let o = Array.from({ length: a }, () => r.bytes16()), s = r.bytes16();
 	r.end();
 	let c = await Ts(o, e.roots, n);
 	if (!c?.names.includes(e.domain)) throw new l("untrusted", "certificate not trusted for the domain");
-	if (!await Ss(c, y(Tx(e.service, "identity"), Ex, i), s)) throw new l("untrusted", "invalid identity signature");
-	let u = new T(i);
-	if (u.integer(1) !== yx) throw w();
+	if (!await Ss(c, y(Ox(e.service, "identity"), kx, i), s)) throw new l("untrusted", "invalid identity signature");
+	let u = new E(i);
+	if (u.integer(1) !== Sx) throw T();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw w();
+		if (m.has(e)) throw T();
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new l("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > xx) throw new l("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > wx) throw new l("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await ae(i),
+		hash: await ie(i),
 		until: p * 1e3,
 		keys: m,
 		chain: o
 	};
 }
-async function Ox(e) {
+async function jx(e) {
 	if (e.keys.has(1) && await Ic()) return {
 		suite: 1,
 		kem: Mc
@@ -11959,27 +12039,27 @@ async function Ox(e) {
 	};
 	throw new l("untrusted", "no common cipher suite");
 }
-async function kx(e, t, n) {
-	let r = await n.generate(), i = y(b(_x.open, 1), b(yx, 1), b(t, 2), e.hash), { enc: a, context: o } = await Os(n, Es, e.keys.get(t), y(Tx(e.service, "open"), Ex, i)), s = y(i, re(a), re(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Mx(e, t, n) {
+	let r = await n.generate(), i = y(b(bx.open, 1), b(Sx, 1), b(t, 2), e.hash), { enc: a, context: o } = await Os(n, Es, e.keys.get(t), y(Ox(e.service, "open"), kx, i)), s = y(i, x(a), x(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Ax(e.service, n, r, c, s, t)
+		finish: (t) => Nx(e.service, n, r, c, s, t)
 	};
 }
-async function Ax(e, t, n, r, i, a) {
-	let o = new T(a);
-	if (o.integer(1) !== _x.accept) throw w();
-	let s = o.take(Sx), c = o.bytes16(), u = o.take(32);
+async function Nx(e, t, n, r, i, a) {
+	let o = new E(a);
+	if (o.integer(1) !== bx.accept) throw T();
+	let s = o.take(Tx), c = o.bytes16(), u = o.take(32);
 	o.end();
-	let d = await jx(e, r, await (await ks(t, Ds, n, c, y(Tx(e, "accept"), Ex, await ae(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
-	if (!x(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
-	return new Mx(e, s, d.binding, d.toService, d.toClient);
+	let d = await Px(e, r, await (await ks(t, Ds, n, c, y(Ox(e, "accept"), kx, await ie(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
+	if (!S(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
+	return new Fx(e, s, d.binding, d.toService, d.toClient);
 }
-async function jx(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ae(y(Tx(e, "transcript"), Ex, ...a)), s = rx(hx, n, t);
+async function Px(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ie(y(Ox(e, "transcript"), kx, ...a)), s = ox(vx, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => ox(hx, s, y(Tx(e, t), Ex, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await gx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => lx(vx, s, y(Ox(e, t), kx, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await yx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -11992,7 +12072,7 @@ async function jx(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var Mx = class {
+var Fx = class {
 	id;
 	binding;
 	service;
@@ -12004,17 +12084,17 @@ var Mx = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(_x.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + wx > bx) throw new l("too_large");
-		return y(t, new Uint8Array(await gx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(bx.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + Dx > Cx) throw new l("too_large");
+		return y(t, new Uint8Array(await yx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Cx);
-		if (!x(t, y(b(_x.data, 1), this.id, b(this.came++, 8)))) throw w();
+		let t = e.slice(0, Ex);
+		if (!S(t, y(b(bx.data, 1), this.id, b(this.came++, 8)))) throw T();
 		try {
-			return new Uint8Array(await gx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Cx)));
+			return new Uint8Array(await yx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Ex)));
 		} catch {
-			throw w();
+			throw T();
 		}
 	}
 	parameters(e, t, n) {
@@ -12024,21 +12104,21 @@ var Mx = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(Tx(this.service, "frame"), Ex, b(e, 1), n)
+			additionalData: y(Ox(this.service, "frame"), kx, b(e, 1), n)
 		};
 	}
 };
-function Nx(e) {
+function Ix(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var Px = 2e4, Fx = 6e4, Ix = 33e5, Lx = class extends l {
+var Lx = 2e4, Rx = 6e4, zx = 33e5, Bx = class extends l {
 	reason;
 	constructor(e) {
-		super(e === vx.busy ? "busy" : e === vx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === xx.busy ? "busy" : e === xx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Rx = class {
+}, Vx = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -12066,7 +12146,7 @@ var Px = 2e4, Fx = 6e4, Ix = 33e5, Lx = class extends l {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === _x.reset) throw new Lx(t[t.length - 1] ?? 0);
+		if (t[0] === bx.reset) throw new Bx(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new l("sealed", "unexpected frame type");
 		return t;
 	}
@@ -12077,7 +12157,7 @@ var Px = 2e4, Fx = 6e4, Ix = 33e5, Lx = class extends l {
 	close() {
 		this.socket.close();
 	}
-}, zx = class {
+}, Hx = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -12091,7 +12171,7 @@ var Px = 2e4, Fx = 6e4, Ix = 33e5, Lx = class extends l {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < Ix;
+		return !this.over && Date.now() - this.since < zx;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -12099,7 +12179,7 @@ var Px = 2e4, Fx = 6e4, Ix = 33e5, Lx = class extends l {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Nx(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Ix(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -12110,14 +12190,14 @@ var Px = 2e4, Fx = 6e4, Ix = 33e5, Lx = class extends l {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(_x.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), Fx));
+				let e = await this.session.open(await this.frames.expect(bx.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), Rx));
 			}
 		} catch (e) {
 			this.end(e instanceof l ? e : new l("sealed", String(e)));
 		}
 	}
-}, Bx = class {
+}, Ux = class {
 	way;
 	peer = null;
 	line = null;
@@ -12138,11 +12218,11 @@ var Px = 2e4, Fx = 6e4, Ix = 33e5, Lx = class extends l {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + Px;
+		let n = Date.now() + Lx;
 		for (let r = 0;; r++) {
-			let i = await Hx(n, this.open()), a = i.received;
+			let i = await Gx(n, this.open()), a = i.received;
 			try {
-				return await Hx(n, i.ask(typeof e == "function" ? await e() : e));
+				return await Gx(n, i.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof l && e.code === "network" && i.received === a && i.end(new l("interrupted", "no response")), !t || r > 0 || !(e instanceof l) || e.code !== "interrupted") throw e;
 			}
@@ -12159,33 +12239,33 @@ var Px = 2e4, Fx = 6e4, Ix = 33e5, Lx = class extends l {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof Lx) || t.reason !== vx.identity || e > 0) throw t;
+			if (!(t instanceof Bx) || t.reason !== xx.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Rx(o);
-			await Hx(Date.now() + Px, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([_x.identify])), this.peer = await Dx(n, await e.expect(_x.identity), Date.now()));
-			let { suite: t, kem: a } = await Ox(this.peer), s = await kx(this.peer, t, a);
+			let e = new Vx(o);
+			await Gx(Date.now() + Lx, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([bx.identify])), this.peer = await Ax(n, await e.expect(bx.identity), Date.now()));
+			let { suite: t, kem: a } = await jx(this.peer), s = await Mx(this.peer, t, a);
 			e.send(s.frame);
-			let c = new zx(e, await s.finish(await e.expect(_x.accept)), i);
+			let c = new Hx(e, await s.finish(await e.expect(bx.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function Vx(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new Rx(n(e, t));
+async function Wx(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new Vx(n(e, t));
 	try {
-		return await Hx(Date.now() + Px, r.opened().then(() => (r.send(new Uint8Array([_x.identify])), r.expect(_x.identity))));
+		return await Gx(Date.now() + Lx, r.opened().then(() => (r.send(new Uint8Array([bx.identify])), r.expect(bx.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function Hx(e, t) {
+async function Gx(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new l("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -12196,15 +12276,15 @@ async function Hx(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function Ux(e) {
+function Kx(e) {
 	return e.startsWith("b_");
 }
-var Wx = class extends l {}, Gx = class {
+var qx = class extends l {}, Jx = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Bx({
+		this.domain = e.domain, this.asking = new Ux({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -12222,9 +12302,9 @@ var Wx = class extends l {}, Gx = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw Kx(r);
+			throw Yx(r);
 		}
-		throw Kx({
+		throw Yx({
 			status: r,
 			headers: i,
 			body: a
@@ -12264,37 +12344,37 @@ var Wx = class extends l {}, Gx = class {
 		};
 	}
 };
-function Kx({ headers: e, body: t }) {
+function Yx({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: i = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new Wx(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new qx(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var qx = 16, Jx = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await ae(y(v(e), b(0, 1), t))).subarray(0, qx))));
-async function Yx(e) {
-	return (await Jx(e)).join(".");
+var Xx = 16, Zx = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => C((await ie(y(v(e), b(0, 1), t))).subarray(0, Xx))));
+async function Qx(e) {
+	return (await Zx(e)).join(".");
 }
-function Xx(e) {
-	return Zx(e, async (e, t) => t);
+function $x(e) {
+	return eS(e, async (e, t) => t);
 }
-async function Zx({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await Qx(e, n) : e, c = new Gx(s, r, i);
+async function eS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await tS(e, n) : e, c = new Jx(s, r, i);
 	try {
-		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(w(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await Yx(s),
+				fingerprint: await Qx(s),
 				basis: o
 			},
-			keys: n.map(C),
+			keys: n.map(w),
 			clockOffsetMs: r
 		});
 	} finally {
 		c.close();
 	}
 }
-async function Qx(e, t) {
-	let n = await Jx(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function tS(e, t) {
+	let n = await Zx(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new l("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -12302,12 +12382,12 @@ async function Qx(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function $x(e) {
-	let t = await eS(e);
+async function nS(e) {
+	let t = await rS(e);
 	if (t?.pin === "differs") throw new l("identity_changed");
 	return t?.service ?? null;
 }
-async function eS(e) {
+async function rS(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -12320,15 +12400,15 @@ async function eS(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new l("network", `status ${t.status}`);
-	return tS(nS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	return iS(aS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function tS(e, t) {
+async function iS(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await iS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await sS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -12342,30 +12422,30 @@ async function tS(e, t) {
 		pinned: i
 	};
 }
-function nS(e) {
+function aS(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new l("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => C(String(e)))
+		roots: n.map((e) => w(String(e)))
 	};
 }
-function rS(e, t) {
-	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
+function oS(e, t) {
+	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => S(e, t)));
 }
-async function iS({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => aS(await ae(e))))];
+async function sS({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => cS(await ie(e))))];
 }
-function aS(e) {
-	return ie(e).toUpperCase().replace(/..(?=.)/g, "$&:");
+function cS(e) {
+	return re(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function oS(e, t) {
-	let n = await Zx(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function lS(e, t) {
+	let n = await eS(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: i } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!i) throw new l("no_keys");
 		return {
-			...nS(i),
+			...aS(i),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -12373,10 +12453,10 @@ async function oS(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await Vx(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await Wx(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await Dx({
+			chain: (await Ax({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -12387,9 +12467,9 @@ async function oS(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function sS(e, t) {
+function uS(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await $x((e, t) => fetch(n + String(e), t));
+		let e = await nS((e, t) => fetch(n + String(e), t));
 		if (!e) throw new l("no_accounts");
 		return {
 			known: e,
@@ -12400,15 +12480,15 @@ function sS(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => Xx(await r()),
-		fetchKmsTrust: async (e) => oS(await r(), e)
+		fetchIssuer: async () => $x(await r()),
+		fetchKmsTrust: async (e) => lS(await r(), e)
 	};
 }
-function cS(e, t) {
+function dS(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function lS(e, t = e) {
-	if (e.readyState === "ended") throw new Fe("missing", "the track has ended");
+function fS(e, t = e) {
+	if (e.readyState === "ended") throw new Pe("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
 	let r = setInterval(() => {
@@ -12420,7 +12500,7 @@ function lS(e, t = e) {
 	}, 100);
 	return n;
 }
-var uS = class extends Le {
+var pS = class extends Ie {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -12433,13 +12513,13 @@ var uS = class extends Le {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: lS(r),
+			device: fS(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => lS(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => fS(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -12451,8 +12531,8 @@ var uS = class extends Le {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				cS(e, t.kind);
-				let n = lS(e, t);
+				dS(e, t.kind);
+				let n = fS(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -12461,31 +12541,31 @@ var uS = class extends Le {
 				throw i.abort(), n.aborted || reportError(e), e;
 			}
 		}).catch((e) => {
-			throw new Fe("processor", e);
+			throw new Pe("processor", e);
 		});
 	}
 };
 // sdk/src/origin.ts
-function dS(e) {
+function mS(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof l) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new l("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new l("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/speakerpool.ts
-var fS = 8, pS = [], mS = /* @__PURE__ */ new Set(), hS = () => pS.shift() ?? document.createElement("audio");
-function gS(e) {
-	if (He() === "safari" && Ue()) {
-		for (; e && pS.length < fS;) pS.push(document.createElement("audio"));
-		for (let t of [...mS, ...pS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
+var hS = 8, gS = [], _S = /* @__PURE__ */ new Set(), vS = () => gS.shift() ?? document.createElement("audio");
+function yS(e) {
+	if (Ve() === "safari" && He()) {
+		for (; e && gS.length < hS;) gS.push(document.createElement("audio"));
+		for (let t of [..._S, ...gS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
 	}
 }
-Ky(() => gS(De("speaker")));
+Yy(() => yS(Ee("speaker")));
 // src/lib/meeting/audio.ts
-var _S = [
+var bS = [
 	523.25,
 	659.25,
 	783.99
-], vS = 1400, yS = 1e3, bS = class {
+], xS = 1400, SS = 1e3, CS = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -12495,7 +12575,7 @@ var _S = [
 		this.holder = e, this.blocked = t;
 	}
 	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), mS.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), _S.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
 		for (let [t, n] of e) {
 			let e = this.sinks.get(t) ?? this.add(t);
 			this.tracks.get(e) !== n && this.attachTrack(e, n);
@@ -12510,49 +12590,49 @@ var _S = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		gS(e), Ue() && await document.createElement("audio").setSinkId(e), Oe("speaker", e), await Promise.all([...this.sinks.values()].map((e) => SS(e)));
+		yS(e), He() && await document.createElement("audio").setSinkId(e), De("speaker", e), await Promise.all([...this.sinks.values()].map((e) => TS(e)));
 	}
 	async updateSpeaker() {
-		let e = (await We()).speaker.some((e) => e.id === De("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => SS(t, e)));
+		let e = (await Ue()).speaker.some((e) => e.id === Ee("speaker"));
+		await Promise.all([...this.sinks.values()].map((t) => TS(t, e)));
 	}
-	async chime(e = _S) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = hS();
-		await SS(r);
+	async chime(e = bS) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = vS();
+		await TS(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, vS)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, xS)), r.srcObject = null, await t.close();
 	}
 	add(e) {
-		let t = hS();
-		return mS.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+		let t = vS();
+		return _S.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await SS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await TS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	replayLater(e) {
 		setTimeout(() => {
 			e.paused && this.tracks.get(e)?.readyState === "live" && (document.hidden || this.play(e), e.paused && this.replayLater(e));
-		}, yS);
+		}, SS);
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, xS = /* @__PURE__ */ new WeakMap();
-async function SS(e, t = !0) {
-	if (!Ue()) return;
-	let n = Promise.resolve(xS.get(e)).then(() => {
-		let n = t ? De("speaker") : "";
+}, wS = /* @__PURE__ */ new WeakMap();
+async function TS(e, t = !0) {
+	if (!He()) return;
+	let n = Promise.resolve(wS.get(e)).then(() => {
+		let n = t ? Ee("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	xS.set(e, n), await n, xS.get(e) !== n && await xS.get(e);
+	wS.set(e, n), await n, wS.get(e) !== n && await wS.get(e);
 }
 // sdk/src/playback.ts
-var CS = (e, t) => `${e}/${t}`, wS = class extends bS {
+var ES = (e, t) => `${e}/${t}`, DS = class extends CS {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -12566,7 +12646,7 @@ var CS = (e, t) => `${e}/${t}`, wS = class extends bS {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, CS(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, ES(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
@@ -12574,7 +12654,7 @@ var CS = (e, t) => `${e}/${t}`, wS = class extends bS {
 	}
 };
 // sdk/src/trackstats.ts
-function TS(e, t) {
+function OS(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -12593,7 +12673,7 @@ function TS(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function ES(e, t) {
+function kS(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -12602,15 +12682,15 @@ function ES(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var DS = [
+var AS = [
 	"microphone",
 	"camera",
 	"screen"
-], OS = 1e3;
-function kS(e, t = [...DS, "screen-audio"]) {
+], jS = 1e3;
+function MS(e, t = [...AS, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var AS = class {
+var NS = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -12619,46 +12699,49 @@ var AS = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: i, publishing: a } = this.parts;
-		kS(e, n ? ["screen"] : DS), cS(t, e === "microphone" ? "audio" : "video"), n && cS(n, "audio");
-		for (let t of n ? [e, "screen-audio"] : [e]) if (!Ye(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
+		MS(e, n ? ["screen"] : AS), dS(t, e === "microphone" ? "audio" : "video"), n && dS(n, "audio");
+		for (let t of n ? [e, "screen-audio"] : [e]) if (!Je(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
 		let o = n ? [t, n] : [t];
 		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new l("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		kS(e, DS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		MS(e, AS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		kS(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		MS(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: i } = this.parts;
-		if (kS(t), n && !Ye(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
+		if (MS(t), n && !Je(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
 		let a = this.subscribing.then(async () => {
-			this.subscriptions.set(CS(e, t), n), i.subscribe();
+			this.subscriptions.set(ES(e, t), n), i.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && i.peer && await i.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = a.catch(() => void 0), await a;
 	}
 	setVolume(e, t, n) {
-		if (kS(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(CS(e, t), n), this.parts.playback.applyVolumes();
+		if (MS(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(ES(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		kS(t);
+		MS(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = ES(n, r);
-		await new Promise((e) => setTimeout(e, OS));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? TS(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = kS(n, r);
+		await new Promise((e) => setTimeout(e, jS));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? OS(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Ye(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(CS(e, t)) ?? this.parts.autoSubscribe;
+		let t = Je(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(ES(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
+	}
+	wantsAll() {
+		return this.parts.autoSubscribe && [...this.subscriptions.values()].every((e) => e);
 	}
 	handleEnded(e) {
 		return e !== "screen-audio" && this.parts.media.supplied.has(e) ? this.unpublish(e) : this.parts.publishing.ended(e);
@@ -12690,11 +12773,11 @@ var AS = class {
 	}
 };
 // sdk/src/meeting.ts
-async function jS(e) {
-	let t = new MS(e);
+async function PS(e) {
+	let t = new FS(e);
 	return await t.join(), t;
 }
-var MS = class {
+var FS = class {
 	tracks;
 	data;
 	captions;
@@ -12718,7 +12801,7 @@ var MS = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: d, subscribe: f, dispatch: p } = Jy(Dn(n, "en"), On);
+		let { get: d, subscribe: f, dispatch: p } = Zy(En(n, "en"), Dn);
 		this.store = {
 			get: d,
 			subscribe: f,
@@ -12726,11 +12809,11 @@ var MS = class {
 		}, p({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new uS((e) => void this.tracks.handleEnded(e));
+		}), this.media = new pS((e) => void this.tracks.handleEnded(e));
 		let m = navigator.mediaCapabilities;
-		this.publishing = new tt(this.store, this.media, {
+		this.publishing = new et(this.store, this.media, {
 			codec: s,
-			scalability: Gy(s, m?.encodingInfo.bind(m)),
+			scalability: Jy(s, m?.encodingInfo.bind(m)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -12740,46 +12823,47 @@ var MS = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), gt(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new wS(this.speakers, this.store), this.stay = new Uy(this.store, this.publishing, this.sinks, {
-			socket: ke(e),
+		}), ht(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new DS(this.speakers, this.store), this.stay = new Ky(this.store, this.publishing, this.sinks, {
+			socket: Oe(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: sS(e, u),
+			identity: uS(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			},
 			selectTracks: (e) => this.tracks.listSubscribed(e),
+			wantsAllTracks: () => this.tracks.wantsAll(),
 			...a && {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, Dy), this.tracks = new AS({
+		}, Ay), this.tracks = new NS({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new Sb({
+		}), this.captions = new Tb({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.channels = new ex(this.store, this.stay, a), this.data = new Kb(this.channels), f((e) => {
-			this.draw(e), ib(e.screen === "meeting"), this.emit("change", this);
+		}), this.channels = new rx(this.store, this.stay, a), this.data = new Yb(this.channels), f((e) => {
+			this.draw(e), sb(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new Qy((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new tb((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
-		qy(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
+		Xy(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(dS(this.server));
+			await this.stay.enter().catch(mS(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -12825,10 +12909,10 @@ var MS = class {
 		return this.store.get().role;
 	}
 	get participants() {
-		return vn(this.store.get());
+		return _n(this.store.get());
 	}
 	get people() {
-		return Bn(this.store.get());
+		return zn(this.store.get());
 	}
 	get knocks() {
 		return this.store.get().knocks;
@@ -12843,7 +12927,7 @@ var MS = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return PS(this.store.get());
+		return LS(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -12856,16 +12940,16 @@ var MS = class {
 		return this.store.get().own;
 	}
 	set(e, t) {
-		return t && !Ye(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
+		return t && !Je(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
 	}
 	devices() {
-		return We();
+		return Ue();
 	}
 	async use(e, { id: t }) {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = NS(t, n), i = new Yy(e, (t) => {
+		let r = IS(t, n), i = new Qy(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -12873,7 +12957,7 @@ var MS = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Un(this.store.get()), NS(e, t))?.track ?? null;
+		return this.find(Hn(this.store.get()), IS(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -12900,7 +12984,7 @@ var MS = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", PS(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", LS(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -12920,10 +13004,10 @@ var MS = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = Un(e);
+		let t = Hn(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(Xy(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show($y(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -12937,35 +13021,35 @@ var MS = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: MS,
-	Tracks: AS,
-	DataExchange: Kb,
-	Captions: Sb
+	Meeting: FS,
+	Tracks: NS,
+	DataExchange: Yb,
+	Captions: Tb
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var NS = (e, t) => t === "screen" ? `${e}/screen` : e, PS = ({ link: e, media: t }) => ({
+var IS = (e, t) => t === "screen" ? `${e}/screen` : e, LS = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function FS({ server: e, room: t, hostToken: n }) {
-	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(dS(e))).hostToken;
+async function RS({ server: e, room: t, hostToken: n }) {
+	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(mS(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var IS = {
+var zS = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, LS = 18e5, RS = class {
+}, BS = 18e5, VS = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < LS || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < BS || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -12980,8 +13064,8 @@ var IS = {
 			at: Date.now()
 		});
 	}
-}, zS = (e) => Math.min(6e4, 1e3 * e / 3);
-function BS(e, t, n = globalThis) {
+}, HS = (e) => Math.min(6e4, 1e3 * e / 3);
+function US(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -12993,7 +13077,7 @@ function BS(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var VS = 100, HS = 20, US = class {
+var WS = 100, GS = 20, KS = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -13011,7 +13095,7 @@ var VS = 100, HS = 20, US = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === VS) {
+		if (!this.collecting || this.collecting.uris.length === WS) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -13021,7 +13105,7 @@ var VS = 100, HS = 20, US = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, HS)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, GS)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -13030,25 +13114,25 @@ var VS = 100, HS = 20, US = class {
 		}
 	}
 };
-function WS(e, t) {
-	let n = new US(`kms://${e}/keys/`, async (e) => {
+function qS(e, t) {
+	let n = new KS(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function GS(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new US(n, async (e) => {
+function JS(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new KS(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
-			resourceIds: S(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
-		}), i = new Set(ie(C(String(n))).match(/.{32}/g));
+			resourceIds: C(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
+		}), i = new Set(re(w(String(n))).match(/.{32}/g));
 		return new Map(e.filter((e) => i.has(r(e))).map((e) => [e, !0]));
 	});
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var KS = {
+var YS = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -13058,7 +13142,7 @@ var KS = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, qS = class {
+}, XS = class {
 	caller;
 	asking;
 	fetchKey;
@@ -13066,7 +13150,7 @@ var KS = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = GS(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = WS(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Bx({
+		this.caller = n, this.markDirect = JS(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = qS(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Ux({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -13079,16 +13163,16 @@ var KS = {
 		});
 	}
 	async createKeys(e, t) {
-		return QS(await this.ask("create", "/keys", {
+		return tC(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return $S((await this.ask("retrieve", e)).key);
+		return nC((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
-		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = C(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
+		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = w(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
 		return i.fill(0), {
 			resourceUri: n,
 			key: a,
@@ -13096,12 +13180,12 @@ var KS = {
 		};
 	}
 	async bindKey(e, t) {
-		return $S((await this.ask("update", e, { resourceUri: t })).key);
+		return nC((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...YS(t),
+			...QS(t),
 			more: !0
 		}));
 	}
@@ -13114,7 +13198,7 @@ var KS = {
 			after: t
 		} : n);
 		return {
-			...YS(r),
+			...QS(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -13122,7 +13206,7 @@ var KS = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return QS(await this.ask("retrieve", `${e}/keys`, t));
+		return tC(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -13170,7 +13254,7 @@ var KS = {
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new l(n, r);
-		return String(JS(t).output);
+		return String(ZS(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -13179,10 +13263,10 @@ var KS = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = YS(e), n = [...t.authorizations];
+		let t = QS(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = YS(e).authorizations;
-			if (n.push(...i), n.length > XS) throw new l("internal", `more than ${XS} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = QS(e).authorizations;
+			if (n.push(...i), n.length > $S) throw new l("internal", `more than ${$S} users`);
 			r = e.more && i.length > 0;
 		}
 		return {
@@ -13210,7 +13294,7 @@ var KS = {
 			requestId: Tl(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), JS(await this.reach(t))) : JS(n);
+		return n.status === 499 ? (this.asking.close(), ZS(await this.reach(t))) : ZS(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -13222,7 +13306,7 @@ var KS = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await Cl(n, e.session.binding)), o = await e.ask({
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = C(await Cl(n, e.session.binding)), o = await e.ask({
 			requestId: Tl(),
 			method: "create",
 			uri: "/session",
@@ -13235,23 +13319,23 @@ var KS = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", JS(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", ZS(o), this.shown = i;
 	}
 };
-function JS(e) {
+function ZS(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new l(i ?? KS[t] ?? "internal", n.slice(r.length));
+	throw new l(i ?? YS[t] ?? "internal", n.slice(r.length));
 }
-var YS = (e) => ({
-	...ZS,
+var QS = (e) => ({
+	...eC,
 	...e.resource
-}), XS = 5e4, ZS = {
+}), $S = 5e4, eC = {
 	keyUris: [],
 	authorizations: []
-}, QS = (e) => Promise.all((e.keys ?? []).map($S));
-async function $S(e) {
+}, tC = (e) => Promise.all((e.keys ?? []).map(nC));
+async function nC(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -13259,7 +13343,7 @@ async function $S(e) {
 	};
 }
 // src/lib/account/pending.ts
-var eC = class {
+var rC = class {
 	host;
 	device = null;
 	reserved = null;
@@ -13292,7 +13376,7 @@ var eC = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, tC = "/v1/session/wipe", nC = class {
+}, iC = "/v1/session/wipe", aC = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -13317,20 +13401,20 @@ var eC = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", tC, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", iC, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", tC, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", iC, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, rC = 1e4, iC = 2e3, aC = 6e5, oC = 1500, sC = /^\/api\/v1\/(?!messaging\/(?!phone))/, cC = class {
+}, oC = 1e4, sC = 2e3, cC = 6e5, lC = 1500, uC = /^\/api\/v1\/(?!messaging\/(?!phone))/, dC = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = IS;
+	state = zS;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -13343,10 +13427,10 @@ var eC = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new RS();
+	enrollment = new VS();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new nC({
+		this.with = e, this.wipe = new aC({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -13358,7 +13442,7 @@ var eC = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new eC({
+		}, this.pendingSignIn = new rC({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -13465,7 +13549,7 @@ var eC = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await lC(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await fC(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -13476,15 +13560,15 @@ var eC = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await lC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => aS(C(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await fC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => cS(w(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !sC.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !uC.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
 			dpop: await wl(a, {
@@ -13497,13 +13581,13 @@ var eC = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + aC ? null : kl(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + cC ? null : kl(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return Xx(await this.describeIssuerSource(e));
+		return $x(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return oS(await this.describeIssuerSource(e), t);
+		return lS(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -13516,7 +13600,7 @@ var eC = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < rC)) {
+		if (!(Date.now() - this.checked < oC)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -13534,7 +13618,7 @@ var eC = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < iC)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < sC)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -13571,7 +13655,7 @@ var eC = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new l("no_keys");
-		let r = new qS(nS(n), this.with.origin, t, this.with.connect);
+		let r = new XS(aS(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -13585,26 +13669,26 @@ var eC = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await eS(this.with.fetch);
+		let e = await rS(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new l("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await iS(t),
+				offered: await sS(t),
 				isPinned: !0
 			}
 		}), new l("identity_changed");
 		let i = await this.with.vault.get("trust");
-		this.known || this.trust(i ?? t), n === "matches" && i && rS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await iS(this.known) });
+		this.known || this.trust(i ?? t), n === "matches" && i && oS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await sS(this.known) });
 		let a = this.known;
-		return rS(a, t) || await this.doubt(await iS(a), t), this.show({ service: "there" }), a;
+		return oS(a, t) || await this.doubt(await sS(a), t), this.show({ service: "there" }), a;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await iS(t)
+			offered: await sS(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -13615,7 +13699,7 @@ var eC = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed || this.state.unverifiedService) throw new l("identity_changed");
-		return this.identity ??= new Gx(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new Jx(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -13631,7 +13715,7 @@ var eC = class {
 		}
 	}
 	async refreshIfReachable() {
-		let e = oC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = lC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
 			await Promise.race([this.fresh().catch(() => void 0), new Promise((n) => {
@@ -13650,7 +13734,7 @@ var eC = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof Wx ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof qx ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		}));
 	}
@@ -13666,18 +13750,18 @@ var eC = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (Ux(e.user.id)) return uC(await this.request("POST", "/v1/session/key", {
+		if (Kx(e.user.id)) return pC(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return uC(await this.request("POST", a, {
+		return pC(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(uC(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(pC(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -13704,18 +13788,18 @@ var eC = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - zS(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - HS(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), rC), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), oC), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await Yx(e) : ""
+			fingerprint: e ? await Qx(e) : ""
 		};
 	}
 	show(e) {
@@ -13724,8 +13808,8 @@ var eC = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, lC = (e) => Promise.all(e.map(async (e) => S(await ae(e))));
-function uC(e, t, n) {
+}, fC = (e) => Promise.all(e.map(async (e) => C(await ie(e))));
+function pC(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -13734,17 +13818,17 @@ function uC(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function dC(e, t, n = {}) {
+async function mC(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function fC(e) {
-	return new TextDecoder().decode(C(e.split(".")[1] ?? "")).includes("\"unc\":");
+function hC(e) {
+	return new TextDecoder().decode(w(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var pC = class {
+var gC = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -13752,8 +13836,8 @@ var pC = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !fC(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await dC(await this.host.keys(), "get-sign-in");
+		if (!e || !hC(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await mC(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => u(e).code);
@@ -13771,7 +13855,7 @@ var pC = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => dC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
+		if (!await this.useConfirmer((e) => mC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -13785,7 +13869,7 @@ var pC = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await dC(r, "get-sign-in")).waiting === 0) continue;
+				if ((await mC(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -13797,7 +13881,7 @@ var pC = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, mC = class {
+}, _C = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -13841,7 +13925,7 @@ var pC = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, hC = "/api/v1/messaging", gC = 65536, _C = 1e4, vC = 1e3, yC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), bC = (e) => e.slice(e.lastIndexOf("@") + 1), xC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, SC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), CC = 3e3, wC = 5e3, TC = (e, t) => `${e}/${t}`, EC = class {
+}, vC = "/api/v1/messaging", yC = 65536, bC = 1e4, xC = 1e3, SC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), CC = (e) => e.slice(e.lastIndexOf("@") + 1), wC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, TC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), EC = 3e3, DC = 5e3, OC = (e, t) => `${e}/${t}`, kC = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -13860,17 +13944,17 @@ var pC = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: TC(e, t),
+			key: OC(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < CC || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < EC || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(TC(e, t))?.keys() ?? []];
+		return [...this.typists.get(OC(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -13915,13 +13999,13 @@ var pC = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = TC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), wC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = OC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), DC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, DC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, OC = new Map(Object.entries({
+}, AC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, jC = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -13943,23 +14027,23 @@ var pC = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function kC(e) {
-	return [...e.normalize("NFKD").replace(DC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => OC.get(e) ?? e).join("").toLowerCase();
+function MC(e) {
+	return [...e.normalize("NFKD").replace(AC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => jC.get(e) ?? e).join("").toLowerCase();
 }
-function AC(e) {
+function NC(e) {
 	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !kC(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !MC(e);
 }
-var jC = class {
+var PC = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = kC(t);
+		let n = MC(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(kC(e))?.size ?? 0) > 1 || AC(e);
+		return (this.bearers.get(MC(e))?.size ?? 0) > 1 || NC(e);
 	}
-}, MC = 3e4, NC = 1e3, PC = 4e3, FC = 6, IC = /* @__PURE__ */ new Set([
+}, FC = 3e4, IC = 1e3, LC = 4e3, RC = 6, zC = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -13969,19 +14053,19 @@ var jC = class {
 	"browser_storage",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => u(e).code === t, LC = (e) => IC.has(u(e).code);
-function RC(e) {
-	return Math.min(200 * 2 ** e, PC) * (.5 + Math.random() / 2);
+]), Z = (e, t) => u(e).code === t, BC = (e) => zC.has(u(e).code);
+function VC(e) {
+	return Math.min(200 * 2 ** e, LC) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!LC(e) || t + 1 === FC) throw e;
-		await new Promise((e) => setTimeout(e, RC(t)));
+		if (!BC(e) || t + 1 === RC) throw e;
+		await new Promise((e) => setTimeout(e, VC(t)));
 	}
 }
-var zC = class {
+var HC = class {
 	backend;
 	nonce = "";
 	onOverdue;
@@ -13989,7 +14073,7 @@ var zC = class {
 		this.backend = e;
 	}
 	watchRequest(e) {
-		let t = setTimeout(() => this.onOverdue?.(), NC);
+		let t = setTimeout(() => this.onOverdue?.(), IC);
 		return e.finally(() => clearTimeout(t));
 	}
 	call(e, t, n) {
@@ -14007,8 +14091,8 @@ var zC = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + hC + t, {
-			signal: AbortSignal.timeout(MC),
+		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + vC + t, {
+			signal: AbortSignal.timeout(FC),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -14030,7 +14114,7 @@ var zC = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, hC + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, vC + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -14040,22 +14124,22 @@ var zC = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, BC = "@xmpp.invalid", VC = 256, HC = (e) => e.endsWith(BC);
-function UC(e) {
+}, UC = "@xmpp.invalid", WC = 256, GC = (e) => e.endsWith(UC);
+function KC(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${BC}`;
-	return n.length > VC ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${UC}`;
+	return n.length > WC ? "" : n;
 }
-function WC(e) {
+function qC(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return HC(e) && UC(t) === e ? t : "";
+		return GC(e) && KC(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function GC(e) {
+function JC(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -14063,17 +14147,17 @@ function GC(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var KC = 200, qC = 320, JC = 16, YC = 5e3, XC = class {
+var YC = 200, XC = 320, ZC = 16, QC = 5e3, $C = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new jC();
+	namesakes = new PC();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${bC(e.backend.account)}`;
+		this.services = e, this.suffix = `@${CC(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -14082,13 +14166,13 @@ var KC = 200, qC = 320, JC = 16, YC = 5e3, XC = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= qC && !HC(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(WC).map((e) => ({
+		let t = e.filter((e) => e.length <= XC && !GC(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(qC).map((e) => ({
 			account: e,
-			name: WC(e),
+			name: qC(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += KC) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + KC)))));
+		for (let e = 0; e < t.length; e += YC) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + YC)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -14110,8 +14194,8 @@ var KC = 200, qC = 320, JC = 16, YC = 5e3, XC = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += KC) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + KC)));
+		for (let e = 0; e < t.length; e += YC) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + YC)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -14119,13 +14203,13 @@ var KC = 200, qC = 320, JC = 16, YC = 5e3, XC = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(bC)])].slice(0, JC), n = (e) => t.indexOf(bC(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(CC)])].slice(0, ZC), n = (e) => t.indexOf(CC(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, YC));
+			}, QC));
 		}
 	}
 	remember(e) {
@@ -14142,9 +14226,9 @@ var KC = 200, qC = 320, JC = 16, YC = 5e3, XC = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, ZC = 65535, QC = 4294967295, $C = 20, ew = 45, tw = 8, nw = 2056, rw;
-function iw(e, t) {
-	let n = rw ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, ew = 65535, tw = 4294967295, nw = 20, rw = 45, iw = 8, aw = 2056, ow;
+function sw(e, t) {
+	let n = ow ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -14152,7 +14236,7 @@ function iw(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function aw(e) {
+function cw(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -14162,7 +14246,7 @@ function aw(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* ow(e) {
+async function* lw(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -14170,41 +14254,41 @@ async function* ow(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* sw(e, t) {
-	let n = $(2, nw, tw, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
+async function* uw(e, t) {
+	let n = $(2, aw, iw, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = v(t.name), a = y($(4, 67324752), $(2, $C), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), a = y($(4, 67324752), $(2, nw), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield a;
 		let [o, s, c] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) o = iw(o, e), s += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = sw(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of ow(aw(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
-		if (Math.max(s, c) >= QC) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of lw(cw(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
+		if (Math.max(s, c) >= tw) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, o, c, s);
 		yield d;
-		let f = i >= QC ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? ew : $C;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, QC)), e, f)), i += a.length + c + d.length;
+		let f = i >= tw ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? rw : nw;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, tw)), e, f)), i += a.length + c + d.length;
 	}
-	yield* r, yield cw(r.length, r.reduce((e, t) => e + t.length, 0), i);
+	yield* r, yield dw(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
-function cw(e, t, n) {
-	let r = Math.min(e, ZC), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, QC), Math.min(n, QC)), $(2, 0));
-	return e < ZC && t < QC && n < QC ? i : y($(4, 101075792), $(8, 44), $(2, ew, ew), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function dw(e, t, n) {
+	let r = Math.min(e, ew), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, tw), Math.min(n, tw)), $(2, 0));
+	return e < ew && t < tw && n < tw ? i : y($(4, 101075792), $(8, 44), $(2, rw, rw), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var lw = 1, uw = "the content cannot be decrypted";
-function dw(e) {
+var fw = 1, pw = "the content cannot be decrypted";
+function mw(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var fw = (e) => e.length > 0 ? e : void 0;
-async function* pw(e, t = []) {
+var hw = (e) => e.length > 0 ? e : void 0;
+async function* gw(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var mw = class {
+var _w = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -14214,7 +14298,7 @@ var mw = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return aw(sw(this.listEntries(e, t), this.started));
+		return cw(uw(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -14242,7 +14326,7 @@ var mw = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: pw(a, n)
+					content: gw(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -14252,7 +14336,7 @@ var mw = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: lw,
+			format: fw,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -14260,7 +14344,7 @@ var mw = class {
 		};
 		yield {
 			name: "export.json",
-			content: pw({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: gw({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -14271,7 +14355,7 @@ var mw = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: o || void 0,
-				error: a ? uw : void 0
+				error: a ? pw : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (o && u(e).code === "forbidden") return [];
 				throw e;
@@ -14288,10 +14372,10 @@ var mw = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* ow(e.files.open(t));
+			yield* lw(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = u(e);
-			if (LC(e) || t === "unauthorized") throw e;
+			if (BC(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -14301,7 +14385,7 @@ var mw = class {
 		for (let e of [a, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${dw(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${mw(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -14321,14 +14405,14 @@ var mw = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: fw(f),
+			accounts: hw(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: fw(h),
-			error: t.unreadable ? uw : void 0
+			files: hw(h),
+			error: t.unreadable ? pw : void 0
 		};
 	}
-}, hw = class {
+}, vw = class {
 	space;
 	transport;
 	report;
@@ -14389,7 +14473,7 @@ var mw = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function gw({ kms: e }, t, n) {
+async function yw({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -14398,77 +14482,77 @@ async function gw({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/attachment.ts
-var _w = 2 ** 31, vw = 4 << 20, yw = 12, bw = 255, xw = (e) => Math.max(1, Math.ceil(e / vw));
-function Sw(e) {
+var bw = 2 ** 31, xw = 4 << 20, Sw = 12, Cw = 255, ww = (e) => Math.max(1, Math.ceil(e / xw));
+function Tw(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
-		id: ie(t),
+		id: re(t),
 		key: btoa(String.fromCharCode(...n)),
 		size: e
 	};
 }
-function Cw(e = []) {
+function Ew(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function ww(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > bw ? [
+function Dw(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Cw ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Tw = (e) => typeof e == "object" && e ? e : {}, Ew = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Dw(e) {
-	let { id: t, key: n, size: r } = Tw(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Ew(r, 0, _w) ? {
+var Ow = (e) => typeof e == "object" && e ? e : {}, kw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function Aw(e) {
+	let { id: t, key: n, size: r } = Ow(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && kw(r, 0, bw) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Ow(e) {
-	let [t, { width: n, height: r }] = [Dw(e), Tw(e)];
-	return t && t.size <= 524288 && Ew(n, 1, 1024) && Ew(r, 1, 1024) ? {
+function jw(e) {
+	let [t, { width: n, height: r }] = [Aw(e), Ow(e)];
+	return t && t.size <= 524288 && kw(n, 1, 1024) && kw(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function kw(e) {
+function Mw(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Tw(e), [i, a] = [Dw(e), Ow(r)];
+		let { name: t, type: n, preview: r } = Ow(e), [i, a] = [Aw(e), jw(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: ww(t),
+			name: Dw(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function Aw({ id: e, size: t }, n) {
+function Nw({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var jw = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function Mw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(yw));
+var Pw = ({ key: e }, t) => crypto.subtle.importKey("raw", w(e), "AES-GCM", !1, [t]);
+async function Fw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Sw));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Aw(e, t)
-	}, await jw(e, "encrypt"), n)));
+		additionalData: Nw(e, t)
+	}, await Pw(e, "encrypt"), n)));
 }
-async function Nw(e, t, n) {
+async function Iw(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, yw),
-		additionalData: Aw(e, t)
-	}, i = await crypto.subtle.decrypt(r, await jw(e, "decrypt"), n.subarray(yw)).catch(() => null);
+		iv: n.subarray(0, Sw),
+		additionalData: Nw(e, t)
+	}, i = await crypto.subtle.decrypt(r, await Pw(e, "decrypt"), n.subarray(Sw)).catch(() => null);
 	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(i);
 }
 // src/lib/messaging/callcontent.ts
-function Pw(e) {
+function Lw(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -14476,17 +14560,17 @@ function Pw(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : yC(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : SC(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var Fw = "sotto messaging 1", Iw = 128, Lw = 12, Rw = 16, zw = 64;
-function Bw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Rw = "sotto messaging 1", zw = 128, Bw = 12, Vw = 16, Hw = 64;
+function Uw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		Fw,
+		Rw,
 		e,
 		t,
 		n,
@@ -14494,19 +14578,19 @@ function Bw({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function Vw(e) {
+function Ww(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${Fw} content`)
+		info: v(`${Rw} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function Hw(e) {
+async function Gw(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -14518,22 +14602,22 @@ async function Hw(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function Uw(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Iw) * Iw).fill(32);
+function Kw(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / zw) * zw).fill(32);
 	return n.set(t), n;
 }
-function Ww(e) {
-	return Lw + Uw(e).length + Rw;
+function qw(e) {
+	return Bw + Kw(e).length + Vw;
 }
-async function Gw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Lw)), i = await crypto.subtle.encrypt({
+async function Jw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Bw)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Bw(t)
-	}, e, Uw(n));
+		additionalData: Uw(t)
+	}, e, Kw(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function Kw(e) {
+function Yw(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -14542,54 +14626,54 @@ function Kw(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > zw) return null;
+		if ("[{".includes(e) && ++r > Hw) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function qw(e, t, n) {
+async function Xw(e, t, n) {
 	try {
-		let r = C(n), i = {
+		let r = w(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, Lw),
-			additionalData: Bw(t)
+			iv: r.subarray(0, Bw),
+			additionalData: Uw(t)
 		};
-		return Kw(await crypto.subtle.decrypt(i, e, r.subarray(Lw)));
+		return Yw(await crypto.subtle.decrypt(i, e, r.subarray(Bw)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var Jw = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function Yw(e) {
+var Zw = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function Qw(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return Jw(t) && Jw(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return Zw(t) && Zw(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function Xw({ sender: e, thread: t, sequence: n }, r, i) {
+function $w({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function Zw(e, t) {
+function eT(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== Xw(r, t, a) ? e : {
+	return !a || i !== $w(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var Qw = 80, $w = 320, eT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function tT({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return eT(i) ? e === i && t === "message" && !n && !r : !eT(e);
+var tT = 80, nT = 320, rT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function iT({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return rT(i) ? e === i && t === "message" && !n && !r : !rT(e);
 }
-function nT(e, { userId: t, clientId: n = "" }) {
-	if (!e || !eT(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? $w : Qw).join("") } : {};
+function aT(e, { userId: t, clientId: n = "" }) {
+	if (!e || !rT(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? nT : tT).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -14601,14 +14685,14 @@ function nT(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var rT = 32, iT = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function aT(e) {
+var oT = 32, sT = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function cT(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = Pw(e.call), a = kw(e.files), o = Yw(e.quote), s = GC(e.undelivered);
+	let i = Lw(e.call), a = Mw(e.files), o = Qw(e.quote), s = JC(e.undelivered);
 	return {
 		text: t,
-		mentions: iT(n),
+		mentions: sT(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -14617,18 +14701,18 @@ function aT(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function oT(e) {
-	if (Ww(e) > 65536) throw new l("too_large", `a message has at most ${gC} bytes of ciphertext`);
+function lT(e) {
+	if (qw(e) > 65536) throw new l("too_large", `a message has at most ${yC} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
 }
-function sT(e) {
+function uT(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function cT(e, t, n) {
+async function dT(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -14638,14 +14722,14 @@ async function cT(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: iT((await e.open({
-			...sT(n),
+		emoji: sT((await e.open({
+			...uT(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= rT && p.set(n, [...p.get(n) ?? [], e]);
-	let m = aT(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= oT && p.set(n, [...p.get(n) ?? [], e]);
+	let m = cT(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -14662,21 +14746,21 @@ async function cT(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && eT(s) && { webhook: d.webhook }
+		...d && rT(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function lT(e) {
+function fT(e) {
 	let { code: t, message: n } = u(e);
 	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
 }
 // src/lib/messaging/outbox.ts
-var uT = /* @__PURE__ */ new Set([
+var pT = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), dT = (e) => LC(e) || uT.has(u(e).code), fT = class {
+]), mT = (e) => BC(e) || pT.has(u(e).code), hT = class {
 	store;
 	submit;
 	changed;
@@ -14732,8 +14816,8 @@ var uT = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (dT(e)) throw e;
-				return this.store.setError(t, u(e).code, lT(e));
+				if (mT(e)) throw e;
+				return this.store.setError(t, u(e).code, fT(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -14748,9 +14832,9 @@ var uT = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, RC(t.failures++));
+		}, VC(t.failures++));
 	}
-}, pT = class {
+}, gT = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -14758,7 +14842,7 @@ var uT = /* @__PURE__ */ new Set([
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
 			throw Z(e, "not_found") ? new l("no_push") : e;
-		}), n = C(t), r;
+		}), n = w(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
 			t && i.join() !== n.join() && await t.unsubscribe(), r = await e.subscribe({
@@ -14779,28 +14863,28 @@ var uT = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, mT = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), hT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", gT = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
-function _T(e) {
+}, _T = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), vT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", yT = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+function bT(e) {
 	let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
 	return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
 }
-function vT(e) {
+function xT(e) {
 	let t = 0;
 	for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
 	return String(t % 10);
 }
-var yT = 96, bT = 4, xT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", ST = RegExp(`(\\p{Script=Han})(${xT}?)`, "gu"), CT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), wT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), TT = RegExp(`(?<=..)(?:${wT.join("|")})$`, "u");
-function ET(e) {
-	if (gT.test(e) || _T(e)) return "";
-	if (/\p{Nd}/u.test(e)) return vT(e.codePointAt(0));
+var ST = 96, CT = 4, wT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", TT = RegExp(`(\\p{Script=Han})(${wT}?)`, "gu"), ET = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), DT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), OT = RegExp(`(?<=..)(?:${DT.join("|")})$`, "u");
+function kT(e) {
+	if (yT.test(e) || bT(e)) return "";
+	if (/\p{Nd}/u.test(e)) return xT(e.codePointAt(0));
 	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - yT)), mT.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - ST)), _T.get(t) ?? t.replace("ß", "ss");
 }
-var DT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, ET);
-function OT(e) {
+var AT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, kT);
+function jT(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : DT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : AT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -14808,12 +14892,12 @@ function OT(e) {
 		offsets: [...r, e.length]
 	};
 }
-function kT(e) {
-	let t = e.replace(TT, "");
-	return t.length >= bT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(ST)?.length ?? 0) < 2 ? t : t.replace(ST, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${xT}?` : n);
+function MT(e) {
+	let t = e.replace(OT, "");
+	return t.length >= CT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(TT)?.length ?? 0) < 2 ? t : t.replace(TT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${wT}?` : n);
 }
 // src/lib/messaging/matches.ts
-var AT = `${[
+var NT = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -14822,12 +14906,12 @@ var AT = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, jT = `(?![${AT}])[\\p{L}\\p{Nd}]\\p{M}*`, MT = RegExp(`^${jT}`, "u"), NT = RegExp(`${jT}$`, "u"), PT = /[^][\p{M}\uff9e\uff9f]*/gu, FT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), IT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function LT(e, t) {
-	let n = t.map(FT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (MT.test(e) ? `(?<!${jT})` : "") + IT(e) + (NT.test(e) ? `(?!\\p{M}|${jT})` : ""));
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, PT = `(?![${NT}])[\\p{L}\\p{Nd}]\\p{M}*`, FT = RegExp(`^${PT}`, "u"), IT = RegExp(`${PT}$`, "u"), LT = /[^][\p{M}\uff9e\uff9f]*/gu, RT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), zT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function BT(e, t) {
+	let n = t.map(RT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (FT.test(e) ? `(?<!${PT})` : "") + zT(e) + (IT.test(e) ? `(?!\\p{M}|${PT})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(PT)) for (r += FT(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(LT)) for (r += RT(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -14842,55 +14926,55 @@ function LT(e, t) {
 	return a;
 }
 // src/lib/messaging/variants.ts
-var RT = 3, zT = /^(?:[stdm]|ll|re|ve|)$/, BT = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
-function VT(e) {
+var VT = 3, HT = /^(?:[stdm]|ll|re|ve|)$/, UT = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function WT(e) {
 	let [t = "", ...n] = e.split("'"), r = n.join("'");
 	if (n.length > 0) return [
 		t.length > 1 && r !== "t" ? t : "",
 		r,
 		...n
-	].filter((e) => !zT.test(e));
+	].filter((e) => !HT.test(e));
 	let i = [e];
-	for (let e of CT) {
+	for (let e of ET) {
 		let t = i.at(-1);
-		t.startsWith(e) && t.length > RT && i.push(t.slice(e.length));
+		t.startsWith(e) && t.length > VT && i.push(t.slice(e.length));
 	}
 	return i.slice(1);
 }
-function HT(e) {
+function GT(e) {
 	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
-	return n === t ? [] : [DT(n)];
+	return n === t ? [] : [AT(n)];
 }
-function UT(e, t) {
-	let n = DT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(BT, "");
-	return HT(e).concat(r === n ? [] : r);
+function KT(e, t) {
+	let n = AT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(UT, "");
+	return GT(e).concat(r === n ? [] : r);
 }
 // src/lib/messaging/localquery.ts
-var WT = 3, GT = 7, KT = 4, qT = 7, JT = `(?:(?![${AT}])[\\p{L}\\p{Nd}]\\p{M}*)`, YT = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", XT = new RegExp([
-	`([${AT}][${AT}\\p{Variation_Selector}\\u200b]*)`,
+var qT = 3, JT = 7, YT = 4, XT = 7, ZT = `(?:(?![${NT}])[\\p{L}\\p{Nd}]\\p{M}*)`, QT = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", $T = new RegExp([
+	`([${NT}][${NT}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${JT}+(?:(?:['\\u2019]|${hT})+\\p{M}*${JT}+)*`,
+	`${ZT}+(?:(?:['\\u2019]|${vT})+\\p{M}*${ZT}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${YT}(?:\\u200d${YT})*`
-].join("|"), "gu"), ZT = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, QT = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, $T = (e) => [e.replace(QT, "$1"), ...Array.from(e.matchAll(QT), (e) => e[2])].join("\n"), eE = RegExp(`(?<=[${AT}])(?:[*\`]|~~)+(?=[${AT}])`, "gu"), tE = (e) => $T(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(eE, ""), nE = (e) => DT(e.replaceAll(",", "")), rE = (e) => e.length >= GT && /^\d*[a-f][\da-f]*$/.test(e);
-function iE(e) {
-	return [...e.matchAll(XT)].map(({ 0: e, 1: t, index: n }) => ({
+	`${QT}(?:\\u200d${QT})*`
+].join("|"), "gu"), eE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, tE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, nE = (e) => [e.replace(tE, "$1"), ...Array.from(e.matchAll(tE), (e) => e[2])].join("\n"), rE = RegExp(`(?<=[${NT}])(?:[*\`]|~~)+(?=[${NT}])`, "gu"), iE = (e) => nE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(rE, ""), aE = (e) => AT(e.replaceAll(",", "")), oE = (e) => e.length >= JT && /^\d*[a-f][\da-f]*$/.test(e);
+function sE(e) {
+	return [...e.matchAll($T)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function aE(e, t) {
+function cE(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > KT) return [];
-		let c = s.map((e) => nE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < qT;
-		return l === c || u ? [] : [l, ...s.length > 1 ? VT(c.replaceAll("-", "")) : []].map((e) => ({
+		if (n = a + 1, i || s.length > YT) return [];
+		let c = s.map((e) => aE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < XT;
+		return l === c || u ? [] : [l, ...s.length > 1 ? WT(c.replaceAll("-", "")) : []].map((e) => ({
 			written: e,
 			start: s[0].start,
 			end: r,
@@ -14898,56 +14982,56 @@ function aE(e, t) {
 		}));
 	});
 }
-function oE({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : wT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function lE({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : DT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function sE(e) {
+function uE(e) {
 	return e.split("\"").flatMap((e, t) => {
-		let n = [], r = iE(e);
+		let n = [], r = sE(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*",
-				substitutes: UT(a.written, e.slice(a.end))
+				substitutes: KT(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : oE(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : lE(a, s) || n.push([o]);
 		}
-		let i = aE(e, r);
+		let i = cE(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function cE(e, { exact: t, prefix: n }) {
-	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? GT : WT), i = (t) => t.startsWith(e) && (n || r && (rE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+function dE(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? JT : qT), i = (t) => t.startsWith(e) && (n || r && (oE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
 	return (n) => {
-		let r = nE(n);
+		let r = aE(n);
 		if ([
 			r,
-			...VT(r),
-			...HT(n)
+			...WT(r),
+			...GT(n)
 		].some((t) => t === e || i(t))) return !0;
-		if (!r.includes(e) || rE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
-		let a = n.split(ZT).map(nE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
+		if (!r.includes(e) || oE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(eE).map(aE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
 		return a.some((e, n) => !t && o(e) || i(a.slice(n).join("")));
 	};
 }
-function lE(e) {
-	let t = [nE(e.written), ...e.exact ? [] : e.substitutes].map((t) => cE(t, e));
+function fE(e) {
+	let t = [aE(e.written), ...e.exact ? [] : e.substitutes].map((t) => dE(t, e));
 	return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
 }
-function uE({ written: e, exact: t, prefix: n }, r, i) {
-	let a = OT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : kT(a)) + (i && !n ? "$" : ""), "gu");
+function pE({ written: e, exact: t, prefix: n }, r, i) {
+	let a = jT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : MT(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = OT(e.written);
+		let { folded: t, offsets: n } = jT(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function dE(e) {
-	let t = e.map((t, n) => t.isRun ? uE(t, n > 0, n < e.length - 1) : lE(t));
+function mE(e) {
+	let t = e.map((t, n) => t.isRun ? pE(t, n > 0, n < e.length - 1) : fE(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -14958,40 +15042,40 @@ function dE(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function fE({ terms: e, joined: t }, n, r) {
+function hE({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? nE(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(nE(e)));
+	let a = t ?? aE(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(aE(e)));
 }
-var pE = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, mE = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
-function hE(e) {
-	return tE(e).replace(/[“”„]/g, "\"").replace(pE, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+var gE = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, _E = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
+function vE(e) {
+	return iE(e).replace(/[“”„]/g, "\"").replace(gE, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
 }
-function gE(e) {
+function yE(e) {
 	let t = [[]];
 	for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
 	return t.map((e) => e.join(" "));
 }
-function _E(e) {
-	return e.map((e) => sE(e).map((e) => ({
+function bE(e) {
+	return e.map((e) => uE(e).map((e) => ({
 		...e,
-		findMatches: dE(e.terms)
+		findMatches: mE(e.terms)
 	}))).filter(({ length: e }) => e > 0);
 }
-function vE(e) {
-	let t = hE(e), n = _E(t.filter(mE)), r = _E(gE(t.filter((e) => !mE(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
+function xE(e) {
+	let t = vE(e), n = bE(t.filter(_E)), r = bE(yE(t.filter((e) => !_E(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let t = tE(e), a = iE(t), o = aE(t, a), s = (e) => {
-			let n = e.map((e) => e.findMatches(t, a).concat(fE(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+		let t = iE(e), a = sE(t), o = cE(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat(hE(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
 			return n.every((e) => e.length > 0) ? n.flat() : [];
 		}, c = [...new Set(r.flatMap(s))];
 		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
 // src/lib/messaging/threadloading.ts
-var yE = 20;
-async function bE(e) {
+var SE = 20;
+async function CE(e) {
 	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
 		space: e,
 		message: t
@@ -14999,31 +15083,31 @@ async function bE(e) {
 	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
 	let n = [];
 	for (let { space: e, message: r } of t) {
-		if (n.length === yE) break;
+		if (n.length === SE) break;
 		let t = e.timeline(r.sequence);
 		t.loaded || n.push(t.loadOlder());
 	}
 	await Promise.allSettled(n);
 }
 // src/lib/messaging/search.ts
-var xE = 1024, SE = 50;
-async function CE(e, t, n) {
+var wE = 1024, TE = 50;
+async function EE(e, t, n) {
 	let { text: r, limit: i = 20 } = n;
-	if (new TextEncoder().encode(r).length > xE) throw new l("too_large", `a query has at most ${xE} bytes`);
-	if (!Number.isInteger(i) || i < 1 || i > SE) throw new l("bad_request", `limit must be 1 to ${SE}`);
+	if (new TextEncoder().encode(r).length > wE) throw new l("too_large", `a query has at most ${wE} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > TE) throw new l("bad_request", `limit must be 1 to ${TE}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return TE(t, n, i);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return OE(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await wE(e, t, {
+		if ((await e.list()).includes("search")) return await DE(e, t, {
 			...n,
 			limit: i
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return TE(t, n, i);
+	return OE(t, n, i);
 }
-async function wE(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
+async function DE(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
 	let c = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -15047,9 +15131,9 @@ async function wE(e, t, { text: n, space: r, sender: i, before: a, limit: o, ali
 		...c.indexing && { indexing: !0 }
 	};
 }
-async function TE(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = vE(t.text), a = [], o = e.filter(({ id: e }) => !t.space || e === t.space);
-	await bE(o);
+async function OE(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = xE(t.text), a = [], o = e.filter(({ id: e }) => !t.space || e === t.space);
+	await CE(o);
 	for (let e of o) for (let n of e.listLoaded()) {
 		let { content: o, sender: s, created: c, webhook: l } = n;
 		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
@@ -15076,10 +15160,10 @@ async function TE(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var EE = 429e5, DE = {
+var kE = 429e5, AE = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, OE = class {
+}, jE = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -15094,7 +15178,7 @@ var EE = 429e5, DE = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = DE[e], s = this.channels.get(o) ?? this.createChannel(o);
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = AE[e], s = this.channels.get(o) ?? this.createChannel(o);
 		this.channels.set(o, s);
 		let c = () => {
 			this.channels.get(o) === s && this.channels.delete(o);
@@ -15103,7 +15187,7 @@ var EE = 429e5, DE = {
 		});
 		try {
 			let o = Date.now() - f;
-			if (o < 0 || o > EE) throw new l("stale_channel");
+			if (o < 0 || o > kE) throw new l("stale_channel");
 			let s = Tl(), c = {
 				scope: this.scope,
 				resource: u,
@@ -15146,7 +15230,7 @@ var EE = 429e5, DE = {
 			createdAt: Date.now()
 		};
 	}
-}, kE = "/events", AE = 2e4, jE = 2500, ME = 3e4, NE = class {
+}, ME = "/events", NE = 2e4, PE = 2500, FE = 3e4, IE = class {
 	url;
 	transport;
 	listener;
@@ -15161,7 +15245,7 @@ var EE = 429e5, DE = {
 	failedProbes = 0;
 	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + hC + kE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
+		this.url = e.replace(/^http/, "ws") + vC + ME, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -15169,7 +15253,7 @@ var EE = 429e5, DE = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, this.lifetime = new AbortController(), qy(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(AE, () => this.reconnectLater());
+		this.socket = e, this.lifetime = new AbortController(), Xy(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(NE, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -15185,7 +15269,7 @@ var EE = 429e5, DE = {
 	checkConnection() {
 		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
 			this.failedProbes++, this.reconnectLater();
-		}, Math.min(jE * 2 ** this.failedProbes, AE)), this.authenticate(null));
+		}, Math.min(PE * 2 ** this.failedProbes, NE)), this.authenticate(null));
 	}
 	cancelProbe() {
 		clearTimeout(this.probeTimer), this.probeTimer = void 0;
@@ -15194,12 +15278,12 @@ var EE = 429e5, DE = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(RC(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(VC(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(AE, () => this.reconnectLater()), this.askedAt = Date.now();
-		let n = await this.transport.authorize("GET", kE, e).catch(() => null);
+		this.schedule(NE, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", ME, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -15210,19 +15294,19 @@ var EE = 429e5, DE = {
 		}
 	}
 	handleEvent(e) {
-		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(RC(this.failures++), () => void this.authenticate({
+		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(VC(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, Date.now() - this.askedAt < jE / 2 && (this.failedProbes = 0), this.schedule(ME, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < PE / 2 && (this.failedProbes = 0), this.schedule(FE, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, PE = 2e3;
-function FE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, LE = 2e3;
+function RE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -15232,14 +15316,14 @@ function FE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function IE(e, t) {
+function zE(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function LE(e, t) {
+function BE(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -15248,7 +15332,7 @@ function LE(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var RE = class {
+var VE = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -15261,13 +15345,13 @@ var RE = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), PE);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), LE);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => LE(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => BE(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -15278,39 +15362,39 @@ var RE = class {
 	}
 };
 // src/lib/signals.ts
-function zE(e) {
+function HE(e) {
 	if (typeof AbortSignal.any == "function") return AbortSignal.any(e);
 	let t = new AbortController();
 	for (let n of e) n.aborted && t.abort(n.reason), n.addEventListener("abort", () => t.abort(n.reason), { signal: t.signal });
 	return t.signal;
 }
 // src/lib/messaging/chunks.ts
-var BE = 6e5;
-async function VE({ signal: e, waiting: t }, n) {
+var UE = 6e5;
+async function WE({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(zE([e, AbortSignal.timeout(BE)]));
+		let r = await n(HE([e, AbortSignal.timeout(UE)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!LC(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, RC(r)));
+		if (!BC(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, VC(r)));
 	}
 	throw new l("cancelled");
 }
-var HE = class {
+var GE = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let i = `${this.path}/${e.id}`, { received: a } = await VE(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		let i = `${this.path}/${e.id}`, { received: a } = await WE(n, () => this.transport.attempt("PUT", i, { size: e.size }));
 		for (let o = a;; o++) {
-			if (r?.(Math.min(e.size, o * vw)), o >= xw(e.size)) return;
-			let a = await t.slice(o * vw, (o + 1) * vw).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, o * xw)), o >= ww(e.size)) return;
+			let a = await t.slice(o * xw, (o + 1) * xw).arrayBuffer().catch((e) => {
 				throw new l("file_unreadable", String(e));
-			}), s = await Mw(e, o, a);
-			await VE(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+			}), s = await Fw(e, o, a);
+			await WE(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
 				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -15318,27 +15402,27 @@ var HE = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await VE(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await WE(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new l("network", String(e));
 		}));
-		return Nw(e, t, new Uint8Array(r));
+		return Iw(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, UE = "image/jpeg", WE = 640, GE = .8, KE = 50 << 20;
-async function qE(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > KE) return null;
+}, KE = "image/jpeg", qE = 640, JE = .8, YE = 50 << 20;
+async function XE(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > YE) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, WE / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, qE / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: UE,
-				quality: GE
+				type: KE,
+				quality: JE
 			})
 		};
 	} catch {
@@ -15347,7 +15431,7 @@ async function qE(e) {
 		t?.close();
 	}
 }
-function JE(e) {
+function ZE(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -15366,7 +15450,7 @@ function JE(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var YE = 3, XE = 20, ZE = class extends EventTarget {
+var QE = 3, $E = 20, eD = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -15379,25 +15463,25 @@ var YE = 3, XE = 20, ZE = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await Vw(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, YE);) {
+		let n = await Ww(await crypto.subtle.importKey("raw", w(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, QE);) {
 			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!i) return [];
-			let a = await qw(n, {
+			let a = await Xw(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, i), o = C(typeof a?.image == "string" ? a.image : ""), s = JE(o);
+			}, i), o = w(typeof a?.image == "string" ? a.image : ""), s = ZE(o);
 			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([o], { type: UE })), t = Number(a?.pages);
+			r.push(new Blob([o], { type: KE })), t = Number(a?.pages);
 		}
 		let [i] = this.cache.set(e.id, r).keys();
-		return i && this.cache.size > XE && this.cache.delete(i), r;
+		return i && this.cache.size > $E && this.cache.delete(i), r;
 	}
-}, QE = class {
+}, tD = class {
 	name;
 	size;
 	host;
@@ -15412,7 +15496,7 @@ var YE = 3, XE = 20, ZE = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = ww(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = Dw(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -15452,10 +15536,10 @@ var YE = 3, XE = 20, ZE = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > _w) throw new l("file_too_large", `a file has at most ${_w} bytes`);
-		let r = await this.storeFile(e), i = await qE(this.source);
+		if (this.size > bw) throw new l("file_too_large", `a file has at most ${bw} bytes`);
+		let r = await this.storeFile(e), i = await XE(this.source);
 		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Sw(i.image.size),
+			...Tw(i.image.size),
 			width: i.width,
 			height: i.height
 		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
@@ -15473,19 +15557,19 @@ var YE = 3, XE = 20, ZE = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Sw(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = Tw(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, $E = "sotto.upload ", eD = 1728e5, tD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, nD = "sotto.upload ", rD = 1728e5, iD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function nD() {
+function aD() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith($E) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(nD) && localStorage.removeItem(e);
 	} catch {}
 }
-var rD = class {
+var oD = class {
 	backend;
 	writer;
 	resource;
@@ -15496,15 +15580,15 @@ var rD = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith($E))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(nD))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < eD)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < rD)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === tD(e) ? Dw(i) : null;
+					}, a.sealed), o = i?.source === iD(e) ? Aw(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -15518,9 +15602,9 @@ var rD = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: tD(t)
+					source: iD(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem($E + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(nD + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -15531,29 +15615,29 @@ var rD = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem($E + e);
+			localStorage.removeItem(nD + e);
 		} catch {}
 	}
-}, iD = 50, aD = 3e5, oD = class {
+}, sD = 50, cD = 3e5, lD = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new ZE(t, r.id), this.host = {
+		this.documents = new eD(t, r.id), this.host = {
 			changed: n,
-			chunks: new HE(t, r.id),
-			log: new rD(e, i, xC(r)),
+			chunks: new GE(t, r.id),
+			log: new oD(e, i, wC(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new QE(this.host, e);
+		return new tD(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === xw(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === ww(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -15561,9 +15645,9 @@ var rD = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(aD) }), r = JE(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(cD) }), r = ZE(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-		let i = new Blob([n], { type: UE });
+		let i = new Blob([n], { type: KE });
 		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
@@ -15577,9 +15661,9 @@ var rD = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > iD && this.previews.delete(n);
+		n && this.previews.size > sD && this.previews.delete(n);
 	}
-}, sD = 64, cD = 1e6, lD = 6e4, uD = 16, dD = ({ kind: e }) => e === "joined" || e === "left", fD = class e {
+}, uD = 64, dD = 1e6, fD = 6e4, pD = 16, mD = ({ kind: e }) => e === "joined" || e === "left", hD = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -15606,7 +15690,7 @@ var rD = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === sD && t < cD;
+				e = n.length === uD && t < dD;
 			}
 		}
 	}
@@ -15631,11 +15715,11 @@ var rD = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(dD);
+		let n = e.filter(mD);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!dD(e)) return e;
+			if (!mD(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -15646,8 +15730,8 @@ var rD = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += uD) {
-			let r = e.slice(n, n + uD), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += pD) {
+			let r = e.slice(n, n + pD), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -15663,16 +15747,16 @@ var rD = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= lD);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= fD);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, pD = {
+}, gD = {
 	added: [],
 	removed: []
-}, mD = 2592e6, hD = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < mD;
-async function gD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = hD(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return pD;
+}, _D = 2592e6, vD = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < _D;
+async function yD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = vD(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return gD;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -15683,10 +15767,10 @@ async function gD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 	};
 }
 // src/lib/messaging/access.ts
-function _D({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function bD({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var vD = class {
+var xD = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -15707,7 +15791,7 @@ var vD = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: _D(r, e)
+				authorizations: bD(r, e)
 			};
 		}));
 	}
@@ -15727,11 +15811,11 @@ var vD = class {
 		}
 		return n;
 	}
-}, yD = 1e4;
-function bD({ authId: e }, t) {
+}, SD = 1e4;
+function CD({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var xD = class {
+var wD = class {
 	access;
 	services;
 	space;
@@ -15739,7 +15823,7 @@ var xD = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new vD(e, xC(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new xD(e, wC(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -15747,7 +15831,7 @@ var xD = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: xC(this.space),
+				resource: wC(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -15759,28 +15843,28 @@ var xD = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await gw(this.services.backend, xC(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await yw(this.services.backend, wC(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < yD) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < SD) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(bC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = !t.peer && a > 1e3, s = () => o ? this.access.queryResource() : this.access.fetchResource(), c = await s(), u = t.domain === bC(r.account);
+		if (t.peer && ![t.peer, r.account].map(CC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = !t.peer && a > 1e3, s = () => o ? this.access.queryResource() : this.access.fetchResource(), c = await s(), u = t.domain === CC(r.account);
 		!t.peer && u && (o ? c.memberCount ?? Infinity : c.authorizations.length) > a && (await this.repairMembers(), c = await s());
 		let { authorizations: d, currentKeyUri: f = "" } = c;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes(bD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
-		if (c.services?.includes("xmpp") && !HC(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && d.some((e) => ![t.peer, r.account].includes(CD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
+		if (c.services?.includes("xmpp") && !GC(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: f,
 			epoch: i,
 			fetchedAt: e
 		}, this.current;
 	}
-}, SD = 200, CD = class {
+}, TD = 200, ED = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -15800,23 +15884,23 @@ var xD = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += SD) {
+		for (let n = 0;; n += TD) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: SD
+				count: TD
 			}));
 			for (let n of r) {
-				let r = bD(n, this.space);
-				if (e || bC(r) !== this.domain) t.push(r);
+				let r = CD(n, this.space);
+				if (e || CC(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < SD) return t;
+			if (r.length < TD) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: bD(e, this.space),
+			account: CD(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -15824,11 +15908,11 @@ var xD = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, wD = 200, TD = class {
+}, DD = 200, OD = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = pD;
+	disputes = gD;
 	services;
 	space;
 	writer;
@@ -15840,7 +15924,7 @@ var xD = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new CD(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new fD(e.backend.kms, xC(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new ED(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new hD(e.backend.kms, wC(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -15862,14 +15946,14 @@ var xD = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = bC(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => bC(t) !== e) ?? !1;
+		let e = CC(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => CC(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: bD(e, this.space),
+			account: CD(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -15888,9 +15972,9 @@ var xD = class {
 	}
 	async selectUnlisted(e) {
 		let t = /* @__PURE__ */ new Set();
-		for (let n = 0; n < e.length; n += wD) {
-			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + wD) });
-			for (let e of r) t.add(bD(e, this.space));
+		for (let n = 0; n < e.length; n += DD) {
+			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + DD) });
+			for (let e of r) t.add(CD(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -15900,11 +15984,11 @@ var xD = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
 		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && hD(n)) && await this.list(), this.checkedRestore = a;
+		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && vD(n)) && await this.list(), this.checkedRestore = a;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => bC(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => CC(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -15930,13 +16014,13 @@ var xD = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== bC(this.services.backend.account);
+		return this.space.domain !== CC(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new l("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => bC(e) === this.space.domain;
+		let t = (e) => CC(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -15952,7 +16036,7 @@ var xD = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await gw(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await yw(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -15960,7 +16044,7 @@ var xD = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await gD(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await yD(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -15969,16 +16053,16 @@ var xD = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : pD;
+		}).catch(() => null) : gD;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, vC)
+			remove: f.slice(0, xC)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, vC)
+			add: p.slice(0, xC)
 		});
 	}
 	submitRepair(e) {
@@ -15986,19 +16070,19 @@ var xD = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += wD) await this.authorizeBatch(e, t.slice(n, n + wD));
+		for (let n = 0; n < t.length; n += DD) await this.authorizeBatch(e, t.slice(n, n + DD));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => bD(e, this.space))), a = t.length - i.size;
-		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${_C} members`);
-		await Q(() => this.services.backend.kms.authorize(xC(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => CD(e, this.space))), a = t.length - i.size;
+		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${bC} members`);
+		await Q(() => this.services.backend.kms.authorize(wC(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!LC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
+			if (!BC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -16013,19 +16097,19 @@ var xD = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: wD }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Ux(e.account) && bC(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: DD }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Kx(e.account) && CC(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function ED(e, t) {
+function kD(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function DD({ unread: e, read: t, sequence: n, mentioned: r }) {
+function AD({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -16039,7 +16123,7 @@ function DD({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function OD(e, t, n) {
+function jD(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -16047,8 +16131,8 @@ function OD(e, t, n) {
 		version: i.version
 	};
 }
-function kD(e, t, n) {
-	let r = DD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function MD(e, t, n) {
+	let r = AD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -16080,10 +16164,10 @@ function kD(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var AD = 300, jD = 3e4, MD = 2e3, ND = ({ sequence: e, updated: t }) => ({
+var ND = 300, PD = 3e4, FD = 2e3, ID = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), PD = class {
+}), LD = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -16101,10 +16185,10 @@ var AD = 300, jD = 3e4, MD = 2e3, ND = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = ND(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = ID(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= kD(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= MD(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -16138,7 +16222,7 @@ var AD = 300, jD = 3e4, MD = 2e3, ND = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, ED(this.marks.get(e), {
+		this.marks.set(e, kD(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -16160,13 +16244,13 @@ var AD = 300, jD = 3e4, MD = 2e3, ND = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < MD), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < FD), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), LC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), jD));
-			}), await new Promise((e) => setTimeout(e, AD)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), BC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), PD));
+			}), await new Promise((e) => setTimeout(e, ND)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c }) {
@@ -16175,7 +16259,7 @@ var AD = 300, jD = 3e4, MD = 2e3, ND = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(c)
 		}), a === l && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === l)) return;
-		let u = i === "text" && SC(o ?? [], l);
+		let u = i === "text" && TC(o ?? [], l);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -16184,10 +16268,10 @@ var AD = 300, jD = 3e4, MD = 2e3, ND = ({ sequence: e, updated: t }) => ({
 		}), u && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = ND(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(DD(e)) !== JSON.stringify(DD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = ID(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(AD(e)) !== JSON.stringify(AD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = ND(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = ID(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	joinThread(e, t) {
 		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
@@ -16201,7 +16285,7 @@ var AD = 300, jD = 3e4, MD = 2e3, ND = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : OD(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : jD(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -16241,7 +16325,7 @@ var AD = 300, jD = 3e4, MD = 2e3, ND = ({ sequence: e, updated: t }) => ({
 			this.isPerThread,
 			this.joinedThreads.size
 		]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = ND(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = ID(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
 		this.computed = null, t && t === JSON.stringify([
@@ -16255,7 +16339,7 @@ var AD = 300, jD = 3e4, MD = 2e3, ND = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function FD(e, t) {
+function RD(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -16263,7 +16347,7 @@ function FD(e, t) {
 	}
 	return n;
 }
-var ID = class {
+var zD = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -16290,20 +16374,20 @@ var ID = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[FD(this.known, e)];
+		let t = this.known[RD(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(FD(this.known, e), FD(this.known, t + 1));
+		return this.known.slice(RD(this.known, e), RD(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(FD(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(RD(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, FD(this.known, e + 1));
+		let t = this.known.splice(0, RD(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -16315,7 +16399,7 @@ var ID = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, LD = class {
+}, BD = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -16339,10 +16423,10 @@ var ID = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = xC(t), this.path = `/spaces/${t.id}`, this.reads = new PD(e, t), this.offline = new RE(t.id, e.backend.cache), this.writer = new xD(e, t, () => this.members.settleDepartures()), this.members = new TD(e, t, this.writer, () => this.state), this.files = new oD(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = wC(t), this.path = `/spaces/${t.id}`, this.reads = new LD(e, t), this.offline = new VE(t.id, e.backend.cache), this.writer = new wD(e, t, () => this.members.settleDepartures()), this.members = new OD(e, t, this.writer, () => this.state), this.files = new lD(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === bC(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === CC(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -16365,14 +16449,14 @@ var ID = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new ID((t) => this.history({
+		let t = this.timelines.get(e) ?? new zD((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => FE(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => RE(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -16383,14 +16467,14 @@ var ID = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => IE(t, e))).messages[0];
+		}), (t) => zE(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		oT(n);
+		lT(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -16412,7 +16496,7 @@ var ID = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(sT(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(uT(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -16468,7 +16552,7 @@ var ID = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Cw(n.files)
+			files: Ew(n.files)
 		}))());
 	}
 	async update(e) {
@@ -16543,14 +16627,14 @@ var ID = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => cT(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => dT(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: Zw(e.content, this.id)
+			content: eT(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -16562,7 +16646,7 @@ var ID = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && SC(i, t) && (this.state = {
+			}), r === "text" && TC(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -16603,7 +16687,7 @@ var ID = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, RD = 6e4, zD = class {
+}, VD = 6e4, HD = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -16644,12 +16728,12 @@ var ID = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(RD, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(VD, ...e))), this.services.changed();
 	}
-}, BD = (e) => e.map((e) => ({
+}, UD = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), VD = class e {
+})), WD = class e {
 	account;
 	directory;
 	outbox;
@@ -16678,15 +16762,15 @@ var ID = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new zC(e),
+			transport: new HC(e),
 			changed: t
-		}, this.channel = new OE(this.services), this.statuses = new zD(this.services), this.push = new pT(this.services.transport), this.directory = new XC(this.services), this.outbox = new fT(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new NE(e.origin, this.services.transport, {
+		}, this.channel = new jE(this.services), this.statuses = new HD(this.services), this.push = new gT(this.services.transport), this.directory = new $C(this.services), this.outbox = new hT(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new IE(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new EC(this.socket, t);
+		}), this.activity = new kC(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -16720,13 +16804,13 @@ var ID = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${_C} members`);
-		let r = t.slice(0, vC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
+		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${bC} members`);
+		let r = t.slice(0, xC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => gw(this.services.backend, o, "group"));
+		n && r.length === 1 && await Q(() => yw(this.services.backend, o, "group"));
 		let c = await Q(() => a.seal({
 			purpose: "title",
 			resource: o,
@@ -16737,7 +16821,7 @@ var ID = class {
 			kind: "group",
 			moderated: n,
 			title: c,
-			members: BD(r)
+			members: UD(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -16749,14 +16833,14 @@ var ID = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => gw(this.services.backend, n, "direct")), this.register({
+		return await Q(() => yw(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: BD([e])
+			members: UD([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		oT(n);
+		lT(n);
 		let r = Tl();
 		return await this.outbox.add({
 			id: r,
@@ -16767,10 +16851,10 @@ var ID = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return CE(this.channel, this.spaces, e);
+		return EE(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new mw(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new _w(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -16814,8 +16898,8 @@ var ID = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!yC(e.id)) throw new l("sealed", "malformed space ID");
-		let n = new LD(this.services, e), r = new hw(n, this.isListed ? {
+		if (!SC(e.id)) throw new l("sealed", "malformed space ID");
+		let n = new BD(this.services, e), r = new vw(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -16856,7 +16940,7 @@ var ID = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), RC(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), VC(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -16879,7 +16963,7 @@ var ID = class {
 			}
 		}
 	}
-}, HD = 4096, UD = class {
+}, GD = 4096, KD = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -16890,7 +16974,7 @@ var ID = class {
 		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await Gw(n, e, t)
+			data: await Jw(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -16898,7 +16982,7 @@ var ID = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && nT(await qw(r.key, n, t.data), r.origin);
+		return r && aT(await Xw(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -16906,20 +16990,20 @@ var ID = class {
 		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
 		this.caches.set(a, o);
 		let s = o.get(r + t);
-		s || (o.size >= HD && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		s || (o.size >= GD && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await Vw(r ? await Hw(t) : t)
+			key: await Ww(r ? await Gw(t) : t)
 		})), o.set(r + t, s));
 		try {
 			let t = await s;
-			return t.resource === n && tT(e, t.origin) ? t : null;
+			return t.resource === n && iT(e, t.origin) ? t : null;
 		} catch (e) {
 			if (o.delete(r + t), ["forbidden", "bad_request"].includes(u(e).code)) return null;
 			throw e;
 		}
 	}
-}, WD = class {
+}, qD = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -16978,22 +17062,22 @@ var ID = class {
 			}), n;
 		});
 	}
-}, GD = 3e3, KD = /* @__PURE__ */ new Map();
-async function qD(e, t, n) {
-	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await me(r);
-	t && await ZD(o, a, t);
+}, JD = 3e3, YD = /* @__PURE__ */ new Map();
+async function XD(e, t, n) {
+	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await pe(r);
+	t && await eO(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: IS,
+		state: zS,
 		device: "",
 		client: null
-	}, l = new cC({
+	}, l = new dC({
 		origin: e,
 		vault: o,
 		deviceName: te(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => nD(),
+		eraseSiteData: async () => aD(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -17006,43 +17090,43 @@ async function qD(e, t, n) {
 		session: c
 	};
 }
-async function JD({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await qD(o, i, a);
+async function ZD({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await XD(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new mC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(dS(e));
+		await (n ? new _C(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(mS(e));
 	}
-	await YD(s, r), u.device = u.state.device;
-	let d = await QD(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), BS(() => void s.active()), d;
+	await QD(s, r), u.device = u.state.device;
+	let d = await tO(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), US(() => void s.active()), d;
 }
-async function YD(e, t) {
-	let n = new pC(e.confirmationHost);
+async function QD(e, t) {
+	let n = new gC(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, GD));
+			await new Promise((e) => setTimeout(e, JD));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function XD({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = KD.get(n) ?? new pC((await qD(n)).agent.confirmationHost);
-	KD.set(n, r), await r.confirm(t);
+async function $D({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = YD.get(n) ?? new gC((await XD(n)).agent.confirmationHost);
+	YD.set(n, r), await r.confirm(t);
 }
-async function ZD(e, t, n) {
-	let r = await e.get("trust") ?? await $x(t);
+async function eO(e, t, n) {
+	let r = await e.get("trust") ?? await nS(t);
 	if (!r) throw new l("no_accounts");
-	await e.put("trust", await Qx(r, n));
+	await e.put("trust", await tS(r, n));
 }
-async function QD(e, t, n, r) {
-	return VD.start({
+async function tO(e, t, n, r) {
+	return WD.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new UD(() => t.keys()),
-		outbox: new WD(n, r),
+		keyring: new KD(() => t.keys()),
+		outbox: new qD(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -17055,42 +17139,42 @@ async function QD(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function $D() {
+function nO() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function eO({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return tO(e, r, async (e) => e.signInWithKey(t, await El(n)));
+async function rO({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return iO(e, r, async (e) => e.signInWithKey(t, await El(n)));
 }
-async function tO(e, t, n) {
-	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ye();
-	t && await ZD(a, i, t);
-	let o = null, s = new cC({
+async function iO(e, t, n) {
+	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ve();
+	t && await eO(a, i, t);
+	let o = null, s = new dC({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: $D(),
+		alone: nO(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(dS(e)), o = await QD(r, s, a, $D());
+		await s.start(), await n(s).catch(mS(e)), o = await tO(r, s, a, nO());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function nO({ server: e, assertion: t, identityFingerprint: n }) {
-	return tO(e, n, async (e) => {
+function aO({ server: e, assertion: t, identityFingerprint: n }) {
+	return iO(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { l as Failure, MS as Meeting, c as SottoRoom, XD as confirmSignIn, eO as connectBot, JD as connectMessaging, nO as connectSignedUser, Ux as isBot, jS as join, LT as locateMatches, FS as resetLinks };
+export { l as Failure, FS as Meeting, c as SottoRoom, $D as confirmSignIn, rO as connectBot, ZD as connectMessaging, aO as connectSignedUser, Kx as isBot, PS as join, BT as locateMatches, RS as resetLinks };

@@ -193,6 +193,7 @@ export class Meeting {
       pass: () => this.pass,
       keep: (_, pass) => { this.pass = pass; },
       selectTracks: (state) => this.tracks.listSubscribed(state),
+      wantsAllTracks: () => this.tracks.wantsAll(),
       ...(data && { data, observeEpochs: () => this.channels.startSession() }),
     }, untold);
     this.tracks = new Tracks({ store: this.store, room: this.stay, media: this.media, publishing: this.publishing, playback: this.sinks, autoSubscribe });

@@ -125,6 +125,11 @@ export class Tracks {
     return others.flatMap(({ id, tracks }) => tracks.filter(({ source }) => isSubscribed(id, source))).map(({ id }) => id);
   }
 
+  /** @internal */
+  wantsAll(): boolean {
+    return this.parts.autoSubscribe && [...this.subscriptions.values()].every((subscribed) => subscribed);
+  }
+
   /**
    * An application's track that ends is never replaced with a device.
    * @internal

@@ -31,6 +31,8 @@ import { isPerson, wantedTracks } from './state';
 import type { Action, OwnSource, Over, State } from './state';
 import type { Store } from '../store';
 import { trace } from '../trace';
+import { Subscriptions } from './subscriptions';
+import type { Selection } from './subscriptions';
 import { Views, viewsOf } from './views';
 import type { Shown } from './views';
 import { limits } from '../wire';
@@ -111,7 +113,7 @@ export class Room {
   private packets: PacketWatch | null = null;
   private views: Views | null = null;
   private sizes: ReadonlyMap<string, Shown> = new Map(); // of tiles, by their keys
-  private subscribed = new Set<string>();
+  private subscriptions: Subscriptions | null = null;
   private inVain = 0; // seats since there was sound and picture
   private readonly counts = { offers: 0, resumes: 0, rejoins: 0 };
   private resumeGrace: ReturnType<typeof setTimeout> | undefined;
@@ -229,11 +231,12 @@ export class Room {
       joined: (reply) => this.joined(signaling, reply, publish, capability),
       event: (e) => this.signaling === signaling && (this.encryption?.text ?? this.plain)?.receive(e, deliver),
       status: (status) => this.signaling === signaling && this.status(status),
+      resumed: (reply) => this.signaling === signaling && this.subscriptions?.confirmStanding(!!reply.standing),
       lost: (why) => this.signaling === signaling && this.lost(why),
     });
     this.signaling = signaling;
     this.encrypts = !!capability;
-    await signaling.join({ token, name, publish, data: this.entry.data, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, callMember: this.entry.findCallMember?.(), ...(pass && { pass }), ...(stay === this.automaticStay && { rejoin: true }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures, 'call-resumption', 'viewers-2', ...hasPassedAV1Test() ? ['av1'] : []] }) }, openTimeoutMs).catch((e: unknown) => {
+    await signaling.join({ token, name, publish, transientReactions: true, data: this.entry.data, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, callMember: this.entry.findCallMember?.(), ...(pass && { pass }), ...(stay === this.automaticStay && { rejoin: true }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures, 'call-resumption', 'viewers-2', ...hasPassedAV1Test() ? ['av1'] : []] }) }, openTimeoutMs).catch((e: unknown) => {
       throw failureOf(e).problem === 'e2ee_required' ? new Failure('e2ee_unsupported', failureOf(e).message) : e;
     });
   }
@@ -421,8 +424,8 @@ export class Room {
     const offered = reply.encryption as JoinOK['encryption'] | undefined; // an older server has none
     if (isWeaker(offered ? pinOfPolicy(offered) : '', this.store.get().encryption.pin)) throw new Failure('e2ee_downgrade');
     trace('joined', reply.participant);
-    this.subscribed = new Set();
     this.views = new Views((views) => signaling.request('view', { views }));
+    this.subscriptions = new Subscriptions(signaling, this.views, () => (this.signaling === signaling ? this.selectTracks() : null));
     this.inVain++;
     const recovery = new Recovery({
       restart: () => {
@@ -541,7 +544,7 @@ export class Room {
       }
       case 'moved': // devices, own tracks and the connection stay; only who is there is new
         trace('moved', e.room);
-        this.subscribed = new Set();
+        this.subscriptions?.forgetTracks();
         if (this.signaling) this.readHistory(this.signaling);
         this.playSound();
         break;
@@ -608,25 +611,15 @@ export class Room {
   /** Subscribes to the wanted tracks, with one request for those of one turn of the event loop. */
   subscribe(): void {
     this.show();
-    queueMicrotask(() => {
-      const signaling = this.signaling;
-      // Before it has keys, a client would be sent key frames that it cannot decrypt.
-      if (!signaling || this.encryption?.started === false) return;
-      const wanted = new Set((this.entry.selectTracks ?? wantedTracks)(this.store.get()));
-      for (const id of this.subscribed) if (!wanted.has(id)) this.subscribed.delete(id);
-      const missing = [...wanted].filter((id) => !this.subscribed.has(id));
-      for (let i = 0; i < missing.length; i += limits.tracksPerRequest) {
-        const tracks = missing.slice(i, i + limits.tracksPerRequest);
-        for (const id of tracks) this.subscribed.add(id);
-        signaling.request('subscribe', { tracks }).catch((e: unknown) => {
-          trace('subscribe failed', failureOf(e).code);
-          if (this.signaling !== signaling) return;
-          for (const id of tracks) this.subscribed.delete(id);
-          const { code, retryAfterMs } = failureOf(e);
-          if (code === 'rate_limited' || code === 'internal') setTimeout(() => this.subscribe(), retryAfterMs || 1000);
-        });
-      }
-    });
+    queueMicrotask(() => this.subscriptions?.update());
+  }
+
+  private selectTracks(): Selection | null {
+    // Before it has keys, a client would be sent key frames that it cannot decrypt.
+    if (this.encryption?.started === false) return null;
+    const state = this.store.get();
+    const present = wantedTracks(state);
+    return { present, wanted: this.entry.selectTracks?.(state) ?? present, wantsAll: isAllowed(state, 'subscribe') && (this.entry.wantsAllTracks?.() ?? true) };
   }
 
   private receiversChanged(peer: Peer): void {

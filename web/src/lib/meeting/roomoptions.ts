@@ -11,6 +11,8 @@ export interface RoomOptions extends Entry {
   readonly data?: boolean;
   /** Returns the IDs of the tracks to subscribe to. The caller unsubscribes from those that it drops. */
   readonly selectTracks?: (state: State) => string[];
+  /** Reports whether selectTracks will select every track, also a future one. */
+  readonly wantsAllTracks?: () => boolean;
   /** Called for each encrypted session. */
   observeEpochs?(): SessionHooks['entered'];
 }

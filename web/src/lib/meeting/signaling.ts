@@ -20,6 +20,7 @@ export interface SignalingHandler {
   joined(reply: JoinOK): void;
   event(event: ServerEvent): void;
   status(status: 'open' | 'resuming'): void;
+  resumed?(reply: ResumeOK): void;
   lost(why: Lost): void;
 }
 
@@ -372,6 +373,7 @@ export class Signaling {
             trace('signaling resumed', `${this.lastSeq} to ${(reply as ResumeOK).seq}`);
             for (const [earlier, p] of this.pending) this.send(earlier, p);
             this.handler.status('open');
+            this.handler.resumed?.(reply as ResumeOK);
           },
           reject: (failure) => {
             trace('resume refused', failure.code);
@@ -418,7 +420,7 @@ export class Signaling {
       return '';
     }
     if (frame.seq === undefined || this.state !== 'open') return 'unexpected frame';
-    if (frame.type === 'whiteboard' && frame.seq === 0) this.handler.event(frame as unknown as ServerEvent);
+    if (frame.seq === 0 && (frame.type === 'whiteboard' || frame.type === 'reaction')) this.handler.event(frame as unknown as ServerEvent);
     if (frame.seq <= this.lastSeq) return ''; // seen before the drop
     if (frame.seq !== this.lastSeq + 1) return 'gap'; // the resume asks again from where we stand
     this.lastSeq = frame.seq;

@@ -116,3 +116,13 @@ test('pictures of the others go by their tiles; those without one are not seen',
     ['t2', shown(320, 180)], ['t4', shown(1280, 720, true)], ['t5', shown(0, 0)],
   ]));
 });
+
+test('a track that is hidden by default needs no request until it is shown', async () => {
+  views.setHiddenByDefault(true);
+  show({ a: shown(0, 0) });
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(sent).toEqual([]);
+  show({ a: shown(320, 180) });
+  await vi.advanceTimersByTimeAsync(1);
+  expect(sent.flat().map((v) => v.width)).toEqual([320]);
+});

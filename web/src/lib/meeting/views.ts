@@ -37,6 +37,7 @@ export class Views {
   private timer: ReturnType<typeof setTimeout> | undefined;
   private due = Infinity;
   private sentAt = -Infinity;
+  private isHiddenByDefault = false;
 
   constructor(send: (views: TrackView[]) => Promise<unknown>) {
     this.send = send;
@@ -49,8 +50,15 @@ export class Views {
     const changed = this.changes();
     if (changed.length === 0) return;
     // What comes into sight is waited for; everything else may settle first.
-    const urgent = changed.some((v) => v.width > 0 && this.told.get(v.track)?.width === 0);
+    const urgent = changed.some((v) => v.width > 0 && this.findTold(v.track)?.width === 0);
     this.schedule(urgent ? this.sentAt + restMs - performance.now() : restMs);
+  }
+
+  /** Says whether the server hides every track, present or future, until it is told its view. */
+  setHiddenByDefault(hidden: boolean): void {
+    this.isHiddenByDefault = hidden;
+    this.told.clear();
+    this.schedule(0);
   }
 
   close(): void {
@@ -58,11 +66,15 @@ export class Views {
     this.wanted = new Map();
   }
 
+  private findTold(track: string): TrackView | undefined {
+    return this.told.get(track) ?? (this.isHiddenByDefault ? asView(track, nowhere) : undefined);
+  }
+
   private changes(): TrackView[] {
     const list: TrackView[] = [];
     for (const [track, shown] of this.wanted) {
       const view = asView(track, shown);
-      const last = this.told.get(track);
+      const last = this.findTold(track);
       if (last?.width !== view.width || last.height !== view.height || last.pinned !== view.pinned) list.push(view);
     }
     return list;
@@ -78,8 +90,8 @@ export class Views {
 
   private flush(): void {
     this.due = Infinity;
-    this.sentAt = performance.now();
     const changed = this.changes();
+    if (changed.length > 0) this.sentAt = performance.now();
     for (let i = 0; i < changed.length; i += limits.tracksPerRequest) {
       const views = changed.slice(i, i + limits.tracksPerRequest);
       for (const view of views) this.told.set(view.track, view);
@@ -90,7 +102,7 @@ export class Views {
   private failed(views: TrackView[], failure: Failure): void {
     trace('view failed', failure.code);
     if (failure.code === 'session_gone') return; // the next seat is told anew
-    for (const view of views) if (this.told.get(view.track) === view) this.told.delete(view.track);
+    for (const view of views) if (this.told.get(view.track) === view) this.told.set(view.track, { ...view, width: -1 }); // unknown
     this.schedule(failure.retryAfterMs || retryMs);
   }
 }

@@ -83,6 +83,8 @@ export interface JoinRequest {
      * an ICE, DTLS and SRTP association. Ignored for other participants. At most 64 bytes.
      */
     transportKey?: string;
+    /** The client accepts reaction events with seq 0, which are not repeated after a resume. */
+    transientReactions?: boolean;
 }
 /** Publication is one track that a client wants to send. */
 export interface Publication {
@@ -166,6 +168,23 @@ export interface SubscribeRequest {
     type: "subscribe";
     /** Track ids. At most 64 items. */
     tracks: string[];
+    /** Replaces the standing subscription. Omitted, it is unchanged. */
+    standing?: Standing;
+}
+/**
+ * Standing subscribes to all present and future tracks of some kinds, in whichever breakout room the client is. Without
+ * a kind, it adds no further tracks.
+ */
+export interface Standing {
+    audio?: boolean;
+    video?: boolean;
+    /** The view that each video track gets as it is subscribed. A later view request changes it. */
+    view?: DefaultView;
+}
+/** DefaultView is the size at which a video track is rendered, as in TrackView. */
+export interface DefaultView {
+    width: number;
+    height: number;
 }
 /** UnsubscribeRequest ends subscriptions. Unknown tracks are ignored. */
 export interface UnsubscribeRequest {
@@ -993,6 +1012,8 @@ export interface ResumeOK {
     session: string;
     /** The seq of the latest event. The client has caught up once it has received this event. */
     seq: number;
+    /** As in subscribe.ok. A takeover by an older server ends a standing subscription. */
+    standing?: boolean;
 }
 /** KnockOK confirms that the client is in the lobby. The lobby event reports its state and the outcome. */
 export interface KnockOK {
@@ -1021,6 +1042,8 @@ export interface SubscribeOK {
     type: "subscribe.ok";
     /** Requested tracks that are not in the room. All other requested tracks are subscribed. */
     missing: string[];
+    /** The session has a standing subscription. A server that does not support them never sets it. */
+    standing?: boolean;
 }
 /** UnsubscribeOK confirms the request. */
 export interface UnsubscribeOK {

@@ -56,7 +56,7 @@ export declare class Room {
     private packets;
     private views;
     private sizes;
-    private subscribed;
+    private subscriptions;
     private inVain;
     private readonly counts;
     private resumeGrace;
@@ -145,6 +145,7 @@ export declare class Room {
     private show;
     /** Subscribes to the wanted tracks, with one request for those of one turn of the event loop. */
     subscribe(): void;
+    private selectTracks;
     private receiversChanged;
     private playSound;
     private status;

@@ -1,5 +1,5 @@
 import { Failure } from '../api.js';
-import type { ClientRequest, JoinOK, JoinRequest, ReplyTo, ServerEvent } from '../wire.js';
+import type { ClientRequest, JoinOK, JoinRequest, ReplyTo, ResumeOK, ServerEvent } from '../wire.js';
 /** Why a session is over without our asking. */
 export type Lost = 'expired' | 'replaced' | 'removed' | 'refused';
 export interface SignalingHandler {
@@ -7,6 +7,7 @@ export interface SignalingHandler {
     joined(reply: JoinOK): void;
     event(event: ServerEvent): void;
     status(status: 'open' | 'resuming'): void;
+    resumed?(reply: ResumeOK): void;
     lost(why: Lost): void;
 }
 /** The name of a signaling request. */

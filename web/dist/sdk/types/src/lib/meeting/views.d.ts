@@ -16,10 +16,14 @@ export declare class Views {
     private timer;
     private due;
     private sentAt;
+    private isHiddenByDefault;
     constructor(send: (views: TrackView[]) => Promise<unknown>);
     /** How all pictures of the others are shown from now on. */
     show(views: ReadonlyMap<string, Shown>): void;
+    /** Says whether the server hides every track, present or future, until it is told its view. */
+    setHiddenByDefault(hidden: boolean): void;
     close(): void;
+    private findTold;
     private changes;
     private schedule;
     private flush;

@@ -1,1 +1,0 @@
-import"./playerdialog-CKiJC29P.js";import{$n as e,xr as t,zr as n}from"./index-Pw4u5Nzr.js";import{n as r,t as i}from"./recordinglist-D6JF9mFt.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?t(e,{name:`recordings`,title:n(`recordings.title`),onClose:()=>a.dialog(``),children:t(i,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,1 +1,0 @@
-export{r as StartScreen}from"./startscreen-B6sC8BWI.js";
