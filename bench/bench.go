@@ -40,7 +40,7 @@ type Commands struct {
 	Failover  faults.Command   `cmd:"" name:"failover" help:"Benchmark the loss of a cluster node: the media gap of each client, compared with plain reconnection."`
 	SIP       calls.Command    `cmd:"" name:"sip" help:"Benchmark the SIP gateway with G.711 calls: CPU and memory per call, answer time, added delay and loss."`
 
-	Capacity  CapacityCommand  `cmd:"" name:"capacity" help:"Add encrypted video meetings of ten until quality falls or the server sheds load: participants per core."`
+	Capacity  CapacityCommand  `cmd:"" name:"capacity" help:"Add participants to encrypted video meetings until quality falls or the server sheds load: participants per core, and what ran out."`
 	Signaling SignalingCommand `cmd:"" name:"signaling" help:"Benchmark signaling: joins per second, request and event latency, and connections held."`
 	Search    SearchCommand    `cmd:"" name:"search" help:"Benchmark search over a large history: indexing rate, index size and the time of each kind of query."`
 }

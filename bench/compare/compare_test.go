@@ -162,7 +162,7 @@ func TestParse(t *testing.T) {
 		}
 	}
 	o, err := parse(nil, &bytes.Buffer{})
-	if err != nil || len(o.scenarios) != 3 || len(o.servers) != 5 || o.runs != 3 || o.seconds != 8 {
+	if err != nil || len(o.scenarios) != 4 || len(o.servers) != 5 || o.runs != 3 || o.seconds != 8 {
 		t.Errorf("%+v, %v", o, err)
 	}
 }
@@ -214,7 +214,7 @@ func TestMedian(t *testing.T) {
 func TestScenarios(t *testing.T) {
 	for _, s := range scenarios {
 		c := sfu.Command{
-			Scenario: s.name, Rooms: -1, Publishers: -1, Receivers: -1, VideoBitrate: -1, FPS: 30, Audio: true, Joining: -1, Over: -1, Duration: 1e9,
+			Target: "sotto", Scenario: s.name, Rooms: -1, Publishers: -1, Receivers: -1, VideoBitrate: -1, FPS: 30, Audio: true, Joining: -1, Over: -1, Duration: 1e9,
 		}
 		if err := c.Validate(); err != nil {
 			t.Errorf("%s: %v", s.name, err)

@@ -32,10 +32,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/netns"
 )
 
-// The defaults fit into 12 minutes.
+// The defaults fit into 16 minutes.
 const (
 	defaultServers   = "sotto,sockets,protected,release,mediasoup"
-	defaultScenarios = "gallery,meeting,turn"
+	defaultScenarios = "gallery,tcp,meeting,turn"
 )
 
 // warmup lets bandwidth estimates, packet histories and the heap settle after the joins.

@@ -22,6 +22,7 @@ type scenario struct {
 	rows        []row
 	alone       bool     // only ours is measured
 	flags       []string // for every server
+	only        []string // the servers that can carry it; nil: all
 }
 
 // row is one figure of a scenario.
@@ -67,6 +68,11 @@ var gallery = scenario{name: "gallery", title: "10 meetings of 10 cameras and 3 
 // scenarios are the loads that can be compared.
 var scenarios = []scenario{
 	gallery,
+	{name: "tcp", title: "the gallery over ICE-TCP", only: []string{target.Sotto, release, target.Mediasoup}, rows: []row{
+		{name: cpuPerPacket.name, unit: "µs", value: perPacket, ratio: true, ofMediasoup: 0.5},
+		loss,
+		memory,
+	}},
 	{name: "pairs", title: "20 rooms of 2", rows: []row{
 		cpuPerPacket,
 		frameCompletion,
@@ -108,7 +114,7 @@ var scenarios = []scenario{
 // of returns which of the servers are measured under the load.
 func (s scenario) of(list []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(name string) bool {
-		return s.alone && name != target.Sotto || name == protected && s.name != gallery.name
+		return s.alone && name != target.Sotto || name == protected && s.name != gallery.name || s.only != nil && !slices.Contains(s.only, name)
 	})
 }
 

@@ -26,7 +26,7 @@ func (t *table) listWarnings(server string, r *sfu.Result) []string {
 	}
 	machine := (r.ServerCPURatio + r.StandbyCPURatio + r.LoadCPURatio + r.OthersCPURatio) / float64(max(1, r.Machine.Cores))
 	others := r.OthersCPURatio / float64(max(1, r.Machine.Cores))
-	wantsKernel := t.privileged && (server == target.Sotto || server == protected || server == release) && r.PacketsSent > 0
+	wantsKernel := t.privileged && (server == target.Sotto || server == protected || server == release) && r.PacketsSent > 0 && r.Scenario != "tcp"
 	warnIf(r.LoadReachedRatio > 0 && r.LoadReachedRatio < minLoadReached, "only %.0f %% of the requested load was achieved", r.LoadReachedRatio)
 	warnIf(r.ForwardedRatio >= 0 && r.ForwardedRatio < minDelivered, "only %.1f %% of the packets were delivered", r.ForwardedRatio)
 	warnIf(r.BusiestThreadRatio > maxBusyShare, "the server was saturated: one thread used %.0f %% of a core", r.BusiestThreadRatio)

@@ -13,7 +13,7 @@ const headerExtensions = /sdes:mid|abs-send-time|transport-wide-cc/
 // The bandwidth estimator runs, but its floor is above every load, so it never pauses a consumer.
 const minOutgoingBitrate = 100_000_000
 
-/** A worker and its UDP socket. */
+/** A worker and its socket. */
 export interface Host {
   worker: Worker
   webRtcServer: WebRtcServer

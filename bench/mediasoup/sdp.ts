@@ -58,7 +58,8 @@ export function writeDescription(transport: WebRtcTransport, tracks: Track[], di
       ...describeMedia(track),
       `a=${direction}`,
       ...(direction === 'sendonly' ? ['a=setup:actpass', ...describeSources(track)] : ['a=setup:passive']),
-      ...transport.iceCandidates.map((c) => `a=candidate:${c.foundation} 1 ${c.protocol} ${c.priority} ${c.address} ${c.port} typ host`),
+      // A TCP candidate is given as UDP too: the load generator's ICE agent does not see the tunnel below it.
+      ...transport.iceCandidates.map((c) => `a=candidate:${c.foundation} 1 udp ${c.priority} ${c.address} ${c.port} typ host`),
     ]),
     '',
   ].join('\r\n')

@@ -1,5 +1,6 @@
 // A signaling server for mediasoup, which `sotto bench sfu --target mediasoup` starts. It speaks the
 // HTTP protocol of bench/peer, on loopback only. It prints its workers' process IDs and then its URL.
+// With --tcp, media travels over ICE-TCP.
 // With --check, it only starts the workers and prints mediasoup's version.
 
 import { once } from 'node:events'
@@ -13,7 +14,7 @@ import { type Host, Room } from './room.js'
 const socketBufferSize = 4 << 20 // as in Sotto
 
 const { values: flags } = parseArgs({
-  options: { media: { type: 'string', default: '127.0.0.1' }, workers: { type: 'string', default: '1' }, check: { type: 'boolean' } },
+  options: { media: { type: 'string', default: '127.0.0.1' }, workers: { type: 'string', default: '1' }, check: { type: 'boolean' }, tcp: { type: 'boolean' } },
 })
 
 function exitWithError(message: string): never {
@@ -27,7 +28,7 @@ async function startHost(): Promise<Host> {
   )
   worker.on('died', (error) => exitWithError(`a worker died: ${error.message}`))
   const webRtcServer = await worker.createWebRtcServer({
-    listenInfos: [{ protocol: 'udp', ip: flags.media, sendBufferSize: socketBufferSize, recvBufferSize: socketBufferSize }],
+    listenInfos: [{ protocol: flags.tcp ? 'tcp' : 'udp', ip: flags.media, sendBufferSize: socketBufferSize, recvBufferSize: socketBufferSize }],
   })
   return { worker, webRtcServer }
 }

@@ -27,7 +27,7 @@ import (
 
 // Command is `sotto bench sfu`. Numbers that are negative are the scenario's.
 type Command struct {
-	Scenario     string        `enum:"fan,fan-4m,fan-8m,meeting,gallery,pairs,audio,rooms,simulcast,idle,storm,large,residence" default:"fan" help:"Load to apply: fan (1 to 50 at 1 Mbit/s), fan-4m (1 to 20, bursts), fan-8m (1 to 50, bursts), meeting (10 participants, all to all), gallery (10 meetings of 10 cameras at 200 kbit/s and 3 voices), pairs (20 rooms of 2), audio (3 speakers to 60, no video), rooms (8 rooms of 4), simulcast (three layers over changing links), idle (100 participants without media), storm (60 joins in 6 s), large (1 to 500), residence (packet time in the server at half a core)."`
+	Scenario     string        `enum:"fan,fan-4m,fan-8m,meeting,gallery,tcp,pairs,audio,rooms,simulcast,idle,storm,large,residence" default:"fan" help:"Load to apply: fan (1 to 50 at 1 Mbit/s), fan-4m (1 to 20, bursts), fan-8m (1 to 50, bursts), meeting (10 participants, all to all), gallery (10 meetings of 10 cameras at 200 kbit/s and 3 voices), tcp (the gallery over ICE-TCP), pairs (20 rooms of 2), audio (3 speakers to 60, no video), rooms (8 rooms of 4), simulcast (three layers over changing links), idle (100 participants without media), storm (60 joins in 6 s), large (1 to 500), residence (packet time in the server at half a core)."`
 	Target       string        `enum:"sotto,mediasoup,plain-pion,bare-pion,janus" default:"sotto" help:"Server to measure: sotto; mediasoup, plain-pion or bare-pion (see --peer); or janus (from apt; requires root)."`
 	Rooms        int           `default:"-1" placeholder:"N" help:"Number of rooms, each with the same load."`
 	Publishers   int           `default:"-1" placeholder:"N" help:"Publishers per room."`
@@ -85,6 +85,9 @@ func (c *Command) load() (load, error) {
 	l.scenario, l.fps, l.audio, l.srtp = c.Scenario, c.FPS, c.Audio, c.SRTP
 	if c.Paced && (c.Burst || c.Protected) {
 		return l, errors.New("--paced cannot be combined with --burst or --protected")
+	}
+	if l.tcp && (c.Protected || c.Target != "sotto" && c.Target != "mediasoup") {
+		return l, errors.New("--scenario tcp requires --target sotto or mediasoup, and cannot be combined with --protected")
 	}
 	if c.Protected && c.Target != "sotto" {
 		return l, errors.New("--protected requires --target sotto")

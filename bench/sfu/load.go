@@ -27,6 +27,7 @@ type load struct {
 	varied     bool          // frames differ in size
 	burst      bool          // the scenario sends each video frame as a burst
 	veth       bool          // the clients' media sockets are in another network namespace
+	tcp        bool          // media travels over ICE-TCP
 	protected  bool          // with end-to-end encryption and a hot standby
 	simulcast  bool          // pictures come in three layers, of which the bitrate is the largest
 	lines      bool          // each receiver is behind a line of its own, which changes
@@ -47,6 +48,7 @@ var scenarios = map[string]load{
 	"fan-8m":    {rooms: 1, publishers: 1, receivers: 50, bitrate: 8_000_000, burst: true},
 	"meeting":   {rooms: 1, publishers: 10, everybody: true, bitrate: 1_000_000},
 	"gallery":   {rooms: 10, publishers: 10, voices: 3, everybody: true, bitrate: 200_000, stride: 5, varied: true},
+	"tcp":       {rooms: 10, publishers: 10, voices: 3, everybody: true, bitrate: 200_000, stride: 1, varied: true, tcp: true},
 	"pairs":     {rooms: 20, publishers: 2, everybody: true, bitrate: 1_000_000},
 	"audio":     {rooms: 1, publishers: 3, receivers: 60},
 	"rooms":     {rooms: 8, publishers: 4, everybody: true, bitrate: 500_000},

@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/runner"
 	"github.com/sotto-edge/sotto/bench/internal/sink"
 	"github.com/sotto-edge/sotto/bench/internal/target"
+	"github.com/sotto-edge/sotto/bench/internal/tunnel"
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/lab/netns"
 )
@@ -68,7 +69,7 @@ type run struct {
 func measure(ctx context.Context, l load, s subject, tell func(format string, args ...any)) (_ *Result, err error) {
 	r := &run{load: l, tell: tell, failed: make(chan error, l.rooms*(l.people()+1))}
 	r.rate.Store(int64(l.bitrate))
-	cfg := target.Config{Name: s.name, Binary: s.binary, People: l.people() + 1, Profile: s.profile, Cluster: l.protected, Unprivileged: s.unprivileged}
+	cfg := target.Config{Name: s.name, Binary: s.binary, People: l.people() + 1, Profile: s.profile, Cluster: l.protected, Unprivileged: s.unprivileged, TCP: l.tcp}
 	if s.name == target.Mediasoup {
 		cfg.Binary, cfg.Workers = cmp.Or(s.binary, target.MediasoupScript), cmp.Or(s.workers, l.countWorkers(runtime.NumCPU()))
 	}
@@ -157,9 +158,13 @@ func (r *run) awaitProtection(ctx context.Context) error {
 // openSink opens a client's media socket.
 func (r *run) openSink(local netip.Addr, number uint32) (k *sink.Sink, err error) {
 	if r.remote == nil {
-		return r.pool.Open(local, number)
+		k, err = r.pool.Open(local, number)
+	} else {
+		r.remote.Do(func() { k, err = r.pool.Open(netns.NeighborAddress, number) })
 	}
-	r.remote.Do(func() { k, err = r.pool.Open(netns.NeighborAddress, number) })
+	if err == nil && r.load.tcp {
+		k.UseTunnel(tunnel.NewICETCP(tunnel.DialFrom(r.remote)))
+	}
 	return k, err
 }
 

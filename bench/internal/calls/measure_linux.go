@@ -260,6 +260,8 @@ func (r *run) measureSteadyState(ctx context.Context, idleRSS int64) error {
 	out.Calls, out.LateTicks = int(after["sotto_sip_calls_in_meeting"]), int64(after[lateTicks]-before[lateTicks])
 	const encoded = "sotto_sip_bridge_frames_encoded_total"
 	out.Encoders = (after[encoded] - before[encoded]) / float64(elapsed/codec.FrameDuration)
+	const economy = "sotto_sip_economy_mode"
+	out.Economy = before[economy]+after[economy] > 0 // a period lasts at least 30 s
 	out.Decoders = int(after["sotto_sip_bridge_sources"])
 	out.CPURatio, out.ServerCPURatio = float64(last.gatewayCPU-first.gatewayCPU)/float64(elapsed), float64(last.serverCPU-first.serverCPU)/float64(elapsed)
 	out.CPURatioPerCall, out.RSSPerCall = out.CPURatio/float64(r.countAnswered()), float64(peakRSS-idleRSS)/float64(r.countAnswered())

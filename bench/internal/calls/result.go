@@ -16,6 +16,7 @@ type result struct {
 	Decoders int          `json:"decoders"`      // of Opus; the callers of a meeting share them
 	Encoders float64      `json:"encoders"`      // of Opus, running on average
 	Refused  int          `json:"calls_refused"` // with 503
+	Economy  bool         `json:"economy_mode"`  // speech was encoded at a lower quality
 	scenario
 
 	CPURatioPerCall float64          `json:"cpu_ratio_per_call"`
@@ -82,8 +83,13 @@ func (r *result) listMeasurements() []report.Measurement {
 	if r.Participants >= largeMeeting {
 		perCore = targetLargeCallsPerCore
 	}
+	quality := report.Measurement{Name: "speech quality", Value: "full", Target: "full"}
+	if r.Economy {
+		quality.Value, quality.Detail, quality.Missed = "reduced", "the gateway was in economy mode, for lack of CPU time", true
+	}
 	return []report.Measurement{
 		{Name: "calls", Value: f("%d", r.Calls), Detail: r.describeCalls()},
+		quality,
 		{Name: "refused with 503", Value: f("%d", r.Refused), Target: "0", Missed: r.Refused > 0},
 		{Name: "Opus encoders", Value: f("%.1f", r.Encoders), Detail: f("and %d decoders", r.Decoders)},
 		{

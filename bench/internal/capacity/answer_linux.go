@@ -38,7 +38,8 @@ type credentials struct{ ufrag, password, fingerprint string }
 // offer is what a participant needs from the server's SDP.
 type offer struct {
 	credentials
-	candidates         []netip.AddrPort // IPv4 and UDP
+	protocol           string           // of the candidates: "udp" or "tcp"
+	candidates         []netip.AddrPort // IPv4
 	extensions         [len(extensionURIs)]uint8
 	audioMID, videoMID []byte // of the published tracks
 	rids               [][]byte
@@ -46,12 +47,12 @@ type offer struct {
 }
 
 // answerOffer accepts every m-section, with Opus or VP8.
-func answerOffer(text string, own credentials) (_ *offer, answer string, err error) {
+func answerOffer(text string, own credentials, protocol string) (_ *offer, answer string, err error) {
 	var d sdp.SessionDescription
 	if err := d.UnmarshalString(text); err != nil {
 		return nil, "", fmt.Errorf("parse the offer: %w", err)
 	}
-	o := &offer{repairs: map[uint32]uint32{}}
+	o := &offer{protocol: protocol, repairs: map[uint32]uint32{}}
 	d.Attributes = o.answerAttributes(d.Attributes, own)
 	for _, m := range d.MediaDescriptions {
 		mid, _ := m.Attribute("mid")
@@ -114,7 +115,7 @@ func (o *offer) answerAttributes(offered []sdp.Attribute, own credentials) (answ
 // noteAttribute reads an attribute that the answer omits.
 func (o *offer) noteAttribute(a sdp.Attribute) {
 	switch f := strings.Fields(a.Value); {
-	case a.Key == "candidate" && len(f) >= 6 && strings.EqualFold(f[2], "udp"): // RFC 8839 §5.1
+	case a.Key == "candidate" && len(f) >= 6 && strings.EqualFold(f[2], o.protocol): // RFC 8839 §5.1
 		if at, err := netip.ParseAddrPort(f[4] + ":" + f[5]); err == nil && at.Addr().Is4() && !slices.Contains(o.candidates, at) {
 			o.candidates = append(o.candidates, at)
 		}

@@ -23,12 +23,12 @@ a=candidate:1 1 udp 1 198.18.0.1 5000 typ host
 a=candidate:2 1 udp 1 ::1 5000 typ host
 a=candidate:3 1 tcp 1 198.18.0.1 443 typ host
 `, "\n", "\r\n")
-	if o, _, err := answerOffer(seed, credentials{}); err != nil || len(o.candidates) != 1 || o.repairs[6] != 5 || string(o.videoMID) != "1" {
+	if o, _, err := answerOffer(seed, credentials{}, transportUDP); err != nil || len(o.candidates) != 1 || o.repairs[6] != 5 || string(o.videoMID) != "1" {
 		f.Fatalf("%+v, %v", o, err)
 	}
 	f.Add(seed)
 	f.Fuzz(func(t *testing.T, text string) {
-		o, _, err := answerOffer(text, credentials{})
+		o, _, err := answerOffer(text, credentials{}, transportUDP)
 		if err != nil {
 			return
 		}

@@ -7,8 +7,10 @@
 package capacity
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/sotto-edge/sotto/bench/internal/installation"
@@ -18,31 +20,61 @@ import (
 )
 
 const (
-	meetingSize = 10
-	speakers    = 3
+	speakers = 3
+	// maxCameras is the default of media.videos.
+	maxCameras = 24
 )
+
+// The values of --transport.
+const (
+	transportUDP     = "udp"
+	transportTCP     = "tcp"
+	transportTURN    = "turn"
+	transportTURNTCP = "turn-tcp"
+	transportTURNTLS = "turn-tls"
+)
+
+var transportNames = map[string]string{
+	transportUDP: "UDP", transportTCP: "ICE-TCP", transportTURN: "TURN over UDP", transportTURNTCP: "TURN over TCP", transportTURNTLS: "TURN over TLS",
+}
 
 // Command is `sotto bench capacity`.
 type Command struct {
-	Start    int           `default:"20" help:"Participants in the first step, in meetings of ten."`
-	Step     int           `default:"20" help:"Participants added in each further step."`
-	Max      int           `default:"2000" help:"Maximum number of participants."`
-	Duration time.Duration `default:"5s" placeholder:"D" help:"Measurement time of each step (default: 5s)."`
-	MaxDelay time.Duration `default:"150ms" placeholder:"D" help:"Limit on the p99 delay from publisher to subscriber (default: 150ms)."`
-	Veth     bool          `help:"Reach the private appliance's media port over a veth pair instead of loopback (requires root)."`
-	ShedLoad bool          `default:"true" negatable:"" help:"Keep the private appliance's overload protection on."`
+	Start     int           `default:"20" help:"Participants in the first step."`
+	Step      int           `default:"20" help:"Participants added in each further step."`
+	Max       int           `default:"2000" help:"Maximum number of participants."`
+	Size      int           `default:"10" help:"Participants per meeting. A meeting fills up before the next one starts."`
+	Cameras   int           `default:"10" help:"Participants in each meeting whose camera is on."`
+	Transport string        `default:"udp" enum:"udp,tcp,turn,turn-tcp,turn-tls" help:"How media travels: udp, tcp (ICE-TCP), or through the built-in TURN server with turn (UDP), turn-tcp or turn-tls."`
+	Rate      float64       `default:"10" help:"Arrivals per second."`
+	Duration  time.Duration `default:"5s" placeholder:"D" help:"Measurement time of each step (default: 5s)."`
+	MaxDelay  time.Duration `default:"150ms" placeholder:"D" help:"Limit on the p99 delay from publisher to subscriber (default: 150ms)."`
+	Veth      bool          `help:"Reach the private appliance's media port over a veth pair instead of loopback (requires root)."`
+	ShedLoad  bool          `default:"true" negatable:"" help:"Keep the private appliance's overload protection on."`
+	Failover  bool          `help:"Load a node of a private cluster (requires PostgreSQL), and kill it at the last step at full quality."`
 
 	loadtest.Flags
 }
 
+// applyDefaults serves programs that fill in only some of the fields.
+func (c *Command) applyDefaults() {
+	c.Size, c.Cameras, c.Transport, c.Rate = cmp.Or(c.Size, 10), cmp.Or(c.Cameras, 10), cmp.Or(c.Transport, transportUDP), cmp.Or(c.Rate, 10)
+}
+
 // Validate checks the flags.
 func (c *Command) Validate() error {
-	for _, n := range []int{c.Start, c.Step, c.Max} {
-		if n < meetingSize || n > 20_000 || n%meetingSize != 0 {
-			return errors.New("--start, --step and --max must be multiples of 10, from 10 to 20000")
-		}
-	}
+	c.applyDefaults()
 	switch {
+	case min(c.Start, c.Max) < 2 || c.Step < 1 || max(c.Start, c.Step, c.Max) > 20_000:
+		return errors.New("--start and --max must be between 2 and 20000, and --step between 1 and 20000")
+	case c.Size < 2 || c.Size > 2000 || c.Cameras < 1 || c.Cameras > maxCameras:
+		return fmt.Errorf("--size must be between 2 and 2000, and --cameras between 1 and %d", maxCameras)
+	case transportNames[c.Transport] == "":
+		return fmt.Errorf("--transport: %q is unknown", c.Transport)
+	case !(c.Rate >= 0.1 && c.Rate <= 1000):
+		return errors.New("--rate must be between 0.1 and 1000")
+	case c.Failover && (c.URL != "" || c.Veth || c.Transport != transportUDP):
+		return errors.New("--failover starts its own cluster, and cannot be combined with --url, --veth or --transport")
 	case c.Duration < time.Second || c.Duration > 10*time.Minute || c.MaxDelay <= 0:
 		return errors.New("--duration must be between 1s and 10m, and --max-delay positive")
 	case c.URL != "" && (c.Veth || !c.ShedLoad):
@@ -53,7 +85,7 @@ func (c *Command) Validate() error {
 
 // Run measures and prints the result.
 func (c *Command) Run(t terminal.Terminal) error {
-	if c.Veth {
+	if c.applyDefaults(); c.Veth {
 		if done, err := enterNamespace(); done || err != nil {
 			return err
 		}

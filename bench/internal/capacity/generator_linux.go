@@ -14,14 +14,12 @@ import (
 	"github.com/pion/dtls/v3/pkg/crypto/selfsign"
 
 	"github.com/sotto-edge/sotto/bench/internal/installation"
-	"github.com/sotto-edge/sotto/bench/internal/runner"
 	"github.com/sotto-edge/sotto/bench/internal/sink"
+	"github.com/sotto-edge/sotto/bench/internal/tunnel"
 	"github.com/sotto-edge/sotto/internal/lab/netns"
 )
 
 const (
-	// joinPause follows each join and subscription, whose work would otherwise overload a single core.
-	joinPause = 25 * time.Millisecond
 	pacerTick = 5 * time.Millisecond
 	// The participants' ticks are spread over phases, so that their packets do not arrive together.
 	phases        = 5
@@ -69,8 +67,11 @@ type generator struct {
 	neighbor     *netns.Machine // holds the media sockets; nil without veth
 	certificate  tls.Certificate
 	workers      []*worker
-	sockets      []*sink.Sink
-	participants []*participant // of the complete meetings
+	route        string // the value of --transport
+	cameras      int
+	meetings     []*meeting
+	started      int            // joins
+	participants []*participant // that are connected
 	cancel       context.CancelFunc
 	work         sync.WaitGroup
 }
@@ -90,14 +91,27 @@ func (g *generator) startWorkers(ctx context.Context) (err error) {
 
 func (g *generator) stopWorkers() {
 	g.cancel()
-	for _, socket := range g.sockets {
-		_ = socket.Close()
+	for _, w := range g.workers {
+		for _, p := range w.participants {
+			_ = p.transport.socket.Close()
+		}
 	}
 	g.work.Wait()
 }
 
-func (g *generator) newParticipant() (_ *participant, err error) {
-	w := g.workers[len(g.sockets)%len(g.workers)]
+// newParticipant returns the next participant of a meeting, without a socket.
+func (g *generator) newParticipant(m *meeting) *participant {
+	m.started++
+	g.started++
+	return &participant{
+		meeting: m, speaks: m.started <= speakers, hasCamera: m.started <= g.cameras, worker: g.workers[g.started%len(g.workers)],
+		route: g.route, onlyHost: g.onlyHost, clock: rand.N(consentInterval).Truncate(pacerTick), joined: make(chan struct{}), offered: make(chan struct{}),
+	}
+}
+
+// openSocket gives a participant its socket, and hands it to its worker. It is safe for concurrent use.
+func (g *generator) openSocket(p *participant) (err error) {
+	w := p.worker
 	var socket *sink.Sink
 	if g.neighbor == nil {
 		socket, err = w.pool.Open(cmp.Or(g.onlyHost, netip.IPv4Unspecified()), 1)
@@ -105,46 +119,21 @@ func (g *generator) newParticipant() (_ *participant, err error) {
 		g.neighbor.Do(func() { socket, err = w.pool.Open(netns.NeighborAddress, 1) })
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
-	p := &participant{transport: newTransport(socket, g.certificate), onlyHost: g.onlyHost, clock: rand.N(consentInterval).Truncate(pacerTick)}
-	g.sockets = append(g.sockets, socket)
+	switch g.route {
+	case transportUDP:
+	case transportTCP:
+		socket.UseTunnel(tunnel.NewICETCP(tunnel.DialFrom(g.neighbor)))
+	default:
+		p.relay = new(tunnel.TURN)
+		socket.UseTunnel(p.relay)
+	}
+	p.transport = newTransport(socket, g.certificate)
 	g.work.Go(p.readDatagrams)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.participants = append(w.participants, p)
-	return p, nil
-}
-
-// addMeeting returns when ten more participants are connected and have subscribed to each other.
-func (g *generator) addMeeting(ctx context.Context) error {
-	room, err := g.target.CreateRoom(ctx)
-	if err != nil {
-		return err
-	}
-	meeting := make([]*participant, meetingSize)
-	for i := range meeting {
-		if meeting[i], err = g.newParticipant(); err != nil {
-			return err
-		}
-		if err := meeting[i].joinRoom(ctx, g.target, room, i < speakers); err != nil {
-			return err
-		}
-		if err := runner.Sleep(ctx, joinPause); err != nil {
-			return err
-		}
-	}
-	for i, p := range meeting {
-		if err := p.connectMedia(ctx, i < speakers); err != nil {
-			return err
-		}
-	}
-	for _, p := range meeting {
-		if err := cmp.Or(p.subscribeToOthers(ctx, meeting), runner.Sleep(ctx, joinPause)); err != nil {
-			return err
-		}
-	}
-	g.participants = append(g.participants, meeting...)
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package capacity
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,12 +18,8 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-const (
-	// rampSeconds is the longest wait for the bandwidth estimates of new participants.
-	rampSeconds = 15
-	// maxRefusalWait limits the wait before the second attempt at a refused meeting.
-	maxRefusalWait = 15 * time.Second
-)
+// rampSeconds is the longest wait for the bandwidth estimates of new participants.
+const rampSeconds = 15
 
 func enterNamespace() (done bool, err error) { return netns.Enter() }
 
@@ -45,10 +42,11 @@ func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ 
 	} else if c.URL == "" {
 		r.onlyHost = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	}
-	r.target, err = installation.Open(ctx, c.Flags, child.Options{
-		Binary: c.Server, Public: r.onlyHost.String(), DefaultLoudest: true,
-		Env: []string{fmt.Sprint("SOTTO_MEDIA_SHED_LOAD=", c.ShedLoad), fmt.Sprint("SOTTO_MEDIA_MAX_SESSIONS=", max(2000, c.Max))},
-	})
+	open := installation.Open
+	if r.route, r.cameras = c.Transport, c.Cameras; c.Failover {
+		open = installation.OpenCluster
+	}
+	r.target, err = open(ctx, c.Flags, r.describePrivateAppliance())
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +56,10 @@ func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ 
 	}
 	defer r.stopWorkers()
 	out := &r.result
-	*out = result{Bench: "capacity", Machine: proc.Here(), Target: r.target.String(), Veth: c.Veth, MaxDelay: c.MaxDelay.Seconds()}
+	*out = result{
+		Bench: "capacity", Machine: proc.Here(), Target: r.target.String(), Veth: c.Veth, MaxDelay: c.MaxDelay.Seconds(),
+		Size: c.Size, Cameras: min(c.Cameras, c.Size), Transport: c.Transport, Rate: c.Rate,
+	}
 	err = r.raiseLoad(ctx)
 	switch _, refused := errors.AsType[*wire.Error](err); {
 	case err == nil:
@@ -77,14 +78,30 @@ func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ 
 	if out.Cores > 0 && !r.target.SharesCores {
 		out.PerCore = float64(out.Participants) / float64(out.Cores)
 	}
+	if out.Resource = out.findResource(); c.Failover && out.Participants > 0 && ctx.Err() == nil {
+		if out.Failover, err = r.measureFailover(ctx); err != nil {
+			return nil, fmt.Errorf("failover with %d participants: %w", out.Participants, err)
+		}
+	}
 	return out, nil
+}
+
+func (r *run) describePrivateAppliance() child.Options {
+	o := child.Options{
+		Binary: r.Server, Public: r.onlyHost.String(), Listen: r.onlyHost.String(), People: r.Size, DefaultLoudest: true,
+		Env: []string{fmt.Sprint("SOTTO_MEDIA_SHED_LOAD=", r.ShedLoad), fmt.Sprint("SOTTO_MEDIA_MAX_SESSIONS=", max(2000, r.Max)), "SOTTO_SERVER_MAX_CONNECTIONS_PER_SOURCE=0"},
+	}
+	if r.Transport != transportUDP && r.Transport != transportTCP { // no engine relays to the media port
+		o.Config = fmt.Sprintf("[turn]\nenabled = true\nengine = \"batch\"\nlisten = \"%s:0\"\ntls_listen = \"\"\nallocations = %[2]d\nuser_allocations = %[2]d\n", r.onlyHost, 3*r.Max)
+	}
+	return o
 }
 
 // raiseLoad measures steps until one misses a limit or an error occurs.
 func (r *run) raiseLoad(ctx context.Context) error {
 	out := &r.result
 	for goal := min(r.Start, r.Max); out.Participants < r.Max; goal = min(goal+r.Step, r.Max) {
-		failure := r.addMeetings(ctx, goal)
+		joins, failure := r.measureArrival(ctx, goal)
 		if len(r.participants) == out.Participants {
 			return failure
 		}
@@ -92,6 +109,7 @@ func (r *run) raiseLoad(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		s.Arrival = joins
 		out.Steps = append(out.Steps, s)
 		if out.Limit, out.Reason = s.findLimit(out.MaxDelay); out.Limit != "" {
 			return nil
@@ -104,18 +122,27 @@ func (r *run) raiseLoad(ctx context.Context) error {
 	return nil
 }
 
-// addMeetings tries a refused meeting a second time, because the joins before it were load too.
-func (r *run) addMeetings(ctx context.Context, participants int) error {
-	for len(r.participants) < participants {
-		err := r.addMeeting(ctx)
-		if refusal, ok := errors.AsType[*wire.Error](err); ok && refusal.RetryAfterMs > 0 {
-			wait := min(maxRefusalWait, time.Duration(refusal.RetryAfterMs)*time.Millisecond)
-			r.progress("%v; trying again in %s", err, wait)
-			if err = runner.Sleep(ctx, wait); err == nil {
-				err = r.addMeeting(ctx)
-			}
-		}
-		if err != nil {
+// measureArrival adds participants. Its figures include the requests that follow the last join.
+func (r *run) measureArrival(ctx context.Context, goal int) (arrival, error) {
+	present := len(r.participants)
+	before, err := r.target.ReadUsage(ctx)
+	if err != nil {
+		return arrival{}, err
+	}
+	failure := r.addParticipants(ctx, goal)
+	joins, seconds := float64(len(r.participants)-present), time.Since(before.At).Seconds()
+	_ = runner.Sleep(ctx, time.Second) // ReadUsage reports an interruption
+	after, err := r.target.ReadUsage(ctx)
+	cores, _ := after.MeasureCPU(before)
+	return arrival{
+		Rate: joins / seconds, ServerSeconds: cores * after.At.Sub(before.At).Seconds(), ReplicatedPerJoin: (after.ReplicatedBytes - before.ReplicatedBytes) / max(1, joins),
+	}, cmp.Or(failure, err)
+}
+
+// awaitVideo waits for the bandwidth estimates of new participants, for up to rampSeconds.
+func (r *run) awaitVideo(ctx context.Context) error {
+	for range rampSeconds {
+		if s, err := r.measureMedia(ctx, time.Second); err != nil || s.Video >= 0.99 && s.Video <= 1.01 {
 			return err
 		}
 	}
@@ -124,10 +151,8 @@ func (r *run) addMeetings(ctx context.Context, participants int) error {
 
 // measureStep repeats a measurement that misses a limit, so that one stall does not end the run.
 func (r *run) measureStep(ctx context.Context) (s step, err error) {
-	for range rampSeconds {
-		if s, err = r.measureMedia(ctx, time.Second); err != nil || s.Video >= 0.99 && s.Video <= 1.01 {
-			break
-		}
+	if err := r.awaitVideo(ctx); err != nil {
+		return s, err
 	}
 	for range 2 {
 		if s, err = r.measureWindow(ctx); err != nil {
@@ -157,6 +182,7 @@ func (r *run) measureWindow(ctx context.Context) (step, error) {
 	s.ServerCores, s.GeneratorCPU = after.MeasureCPU(before)
 	s.OtherCores = after.MeasureOtherWork(before)
 	s.RSSBytes, s.ReducesVideo, r.result.Cores = after.RSSBytes, after.ReducesVideo, before.MediaThreads
+	s.Resource, s.ResourceUsed, s.ServerDrops, s.Replication = after.Resource, after.ResourceUsed, after.Drops-before.Drops, after.MeasureReplication(before)
 	return s, err
 }
 
@@ -172,14 +198,13 @@ func (r *run) measureMedia(ctx context.Context, d time.Duration) (step, error) {
 	for _, p := range r.participants {
 		delays = append(delays, p.takeDelays()...)
 	}
-	n, seconds, ticks := float64(len(r.participants)), to.at.Sub(from.at).Seconds(), to.ticks-from.ticks
+	seconds, ticks := to.at.Sub(from.at).Seconds(), to.ticks-from.ticks
 	sentSeconds := float64(max(1, ticks-(to.skipped-from.skipped))) / float64(len(r.workers)) * phaseInterval.Seconds()
 	audio, video := float64(to.Audio-from.Audio), float64(to.Video-from.Video)
-	audioRate := speakers * (meetingSize - 1.0) / meetingSize / audioInterval.Seconds()
-	videoRate := float64(framesPerSecond * (videoLayers[len(videoLayers)-1].packets + (meetingSize-2)*videoLayers[0].packets))
+	audioRate, videoRate := r.computePacketRates()
 	return step{
 		Participants: len(r.participants), PacketsPerSecond: (audio + video) / seconds, BitsPerSecond: 8 * float64(to.Bytes-from.Bytes) / seconds,
-		Audio: audio / (n * audioRate * sentSeconds), Video: video / (n * videoRate * sentSeconds), DelayP50: delays.At(0.5), DelayP99: delays.At(0.99),
+		Audio: audio / (audioRate * sentSeconds), Video: video / (videoRate * sentSeconds), DelayP50: delays.At(0.5), DelayP99: delays.At(0.99),
 		GeneratorLoad: sentSeconds / seconds, GeneratorLate: float64(to.late-from.late) / float64(max(1, ticks)), GeneratorDrops: to.Dropped - from.Dropped,
 	}, err
 }

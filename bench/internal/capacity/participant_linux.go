@@ -3,7 +3,6 @@ package capacity
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/installation"
 	"github.com/sotto-edge/sotto/bench/internal/sink"
+	"github.com/sotto-edge/sotto/bench/internal/tunnel"
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/perc/srtp"
@@ -27,84 +27,96 @@ const (
 	consentInterval = 5 * time.Second // RFC 7675 §5.1
 )
 
-// A participant publishes a camera and a microphone, and receives the others of its meeting.
+// A participant publishes a camera and a microphone, which may be off, and receives the others of its meeting.
 type participant struct {
-	transport *transport
-	onlyHost  netip.Addr // if valid, other candidates are ignored
-	session   *installation.Session
-	layers    atomic.Int32              // that the server demands
-	publisher atomic.Pointer[publisher] // nil until DTLS has completed
-	inbound   *srtp.Context             // set before publisher
-	clock     time.Duration             // belongs to the worker
+	meeting           *meeting
+	speaks, hasCamera bool
+	worker            *worker
+	route             string       // the value of --transport
+	relay             *tunnel.TURN // nil unless the route is through TURN
+	transport         *transport
+	onlyHost          netip.Addr // if valid, other candidates are ignored
+	joined, offered   chan struct{}
+	session           *installation.Session
+	subscriber        subscriber
+	layers            atomic.Int32              // that the server demands
+	publisher         atomic.Pointer[publisher] // nil until DTLS has completed
+	inbound           *srtp.Context             // set before publisher
+	clock             time.Duration             // belongs to the worker
 
 	mu     sync.Mutex
 	delays []float64 // seconds
 }
 
-func (p *participant) joinRoom(ctx context.Context, target *installation.Installation, room wire.Meeting, speaks bool) (err error) {
+func (p *participant) joinRoom(ctx context.Context, target *installation.Installation) (err error) {
 	p.layers.Store(int32(len(videoLayers)))
-	tracks := []wire.Publication{{Source: wire.Microphone, Muted: !speaks}, {Source: wire.Camera, Codec: "vp8", Simulcast: true}}
-	p.session, err = target.Join(ctx, room, tracks, p.handleEvent)
+	tracks := []wire.Publication{{Source: wire.Microphone, Muted: !p.speaks}, {Source: wire.Camera, Codec: "vp8", Simulcast: true, Muted: !p.hasCamera}}
+	p.session, err = target.Join(ctx, p.meeting.room, tracks, p.handleEvent)
 	return err
 }
 
-func (p *participant) connectMedia(ctx context.Context, speaks bool) error {
-	if _, err := installation.Await(ctx, p.session, "ICE", p.transport.nominated); err != nil {
-		if o := p.transport.offer.Load(); o != nil {
-			return fmt.Errorf("connect to the UDP media port at %v: %w", o.candidates, err)
-		}
+func (p *participant) leave() {
+	p.session.Leave()
+	_ = p.transport.socket.Close() // nothing depends on the result
+}
+
+// connectMedia returns when the participant sends, and has subscribed to the others.
+func (p *participant) connectMedia(ctx context.Context, g *generator) error {
+	if _, err := installation.Await(ctx, p.session, "the offer", p.offered); err != nil {
 		return err
+	}
+	candidates := p.transport.offer.Load().candidates
+	if p.relay != nil {
+		server, err := findTURNServer(p.route, p.session.Joined.ICEServers, g.target)
+		if err == nil {
+			err = p.relay.Allocate(ctx, tunnel.DialFrom(g.neighbor), server, candidates)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if _, err := installation.Await(ctx, p.session, "ICE", p.transport.nominated); err != nil {
+		return fmt.Errorf("connect to the media port at %v with %s: %w", candidates, transportNames[p.route], err)
 	}
 	outbound, inbound, err := p.transport.deriveKeys(ctx)
 	if err != nil {
 		return err
 	}
-	sender, err := newPublisher(p.transport, outbound, speaks)
+	sender, err := newPublisher(p.transport, outbound, p.speaks)
 	if err != nil {
 		return err
 	}
 	p.inbound = inbound
 	p.publisher.Store(sender)
-	return p.session.AwaitKeys(ctx)
-}
-
-// subscribeToOthers shows the first of the others large, and the rest small.
-func (p *participant) subscribeToOthers(ctx context.Context, meeting []*participant) error {
-	var view wire.View
-	var subscribe wire.Subscribe
-	size := videoLayers[len(videoLayers)-1]
-	for _, other := range meeting {
-		if other == p {
-			continue
-		}
-		for _, t := range other.session.Joined.Tracks {
-			if subscribe.Tracks = append(subscribe.Tracks, t.Track); t.Source == wire.Camera {
-				view.Views = append(view.Views, wire.TrackView{Track: t.Track, Width: int(size.width), Height: int(size.height)})
-				size = videoLayers[0]
-			}
-		}
-	}
-	if err := p.session.Request(ctx, &view); err != nil {
+	if err := p.session.AwaitKeys(ctx); err != nil {
 		return err
 	}
-	return p.session.Request(ctx, &subscribe)
+	return p.subscriber.start(ctx, p.session)
 }
 
 func (p *participant) handleEvent(s *installation.Session, event wire.Event) error {
 	switch e := event.(type) {
 	case *wire.Demand:
 		p.layers.Store(int32(e.Layers))
+	case *wire.Joined:
+		return p.subscriber.addTracks(e.Participant.Tracks)
 	case *wire.Offer:
-		o, answer, err := answerOffer(e.SDP, p.transport.own)
+		protocol := transportUDP
+		if p.route == transportTCP {
+			protocol = transportTCP
+		}
+		o, answer, err := answerOffer(e.SDP, p.transport.own, protocol)
 		if err != nil {
 			return err
 		}
 		o.candidates = slices.DeleteFunc(o.candidates, func(c netip.AddrPort) bool { return p.onlyHost.IsValid() && c.Addr() != p.onlyHost })
 		if len(o.candidates) == 0 {
-			return errors.New("the server offers no UDP candidate with an IPv4 address")
+			return fmt.Errorf("the server offers no %s candidate with an IPv4 address", transportNames[protocol])
 		}
 		p.transport.socket.Listen(sink.Layout{Transport: o.extensions[transportExtension], Sound: opusType, Repair: rtxType})
-		p.transport.offer.Store(o)
+		if p.transport.offer.Swap(o) == nil {
+			close(p.offered)
+		}
 		return s.Send(&wire.Answer{Number: e.Number, SDP: answer})
 	}
 	return nil
@@ -115,12 +127,16 @@ func (p *participant) advanceClock(pool *sink.Pool) {
 	p.clock += pacerTick
 	sender := p.publisher.Load()
 	if sender != nil {
-		sender.sendMedia(p.clock, int(p.layers.Load()))
+		sender.sendMedia(p.clock, countIf(p.hasCamera)*int(p.layers.Load()))
 	}
-	if p.clock%drainInterval != 0 {
+	due := p.clock%drainInterval == 0
+	if due || p.route != transportUDP { // a tunnel's arrival times are those of reading
+		pool.Drain(p.transport.socket)
+	}
+	if !due {
 		return
 	}
-	if pool.Drain(p.transport.socket); sender != nil {
+	if sender != nil {
 		sender.sendRTCP(p.clock)
 	}
 	if p.clock%consentInterval == 0 || sender == nil && p.clock%checkInterval == 0 {

@@ -2,6 +2,7 @@ package capacity
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -38,13 +39,37 @@ type result struct {
 	Veth      bool         `json:"veth"`
 	Encrypted bool         `json:"encrypted"`
 	MaxDelay  float64      `json:"max_delay_seconds"`
+	Size      int          `json:"meeting_size"`
+	Cameras   int          `json:"cameras"`
+	Transport string       `json:"transport"`
+	Rate      float64      `json:"arrivals_per_second"`
 
 	Participants int     `json:"participants"`           // in the last step at full quality
 	Cores        int     `json:"server_cores,omitempty"` // media threads of all nodes
 	PerCore      float64 `json:"participants_per_core,omitempty"`
 	Limit        limit   `json:"limit"`
 	Reason       string  `json:"reason"`
+	Resource     string  `json:"resource,omitempty"` // that ran out; empty if none did, or it is unknown
 	Steps        []step  `json:"steps"`
+
+	Failover *failover `json:"failover,omitempty"`
+}
+
+// arrival describes the joins of a step.
+type arrival struct {
+	Rate              float64 `json:"joins_per_second"`
+	ServerSeconds     float64 `json:"server_cpu_seconds,omitempty"` // with the media meanwhile
+	ReplicatedPerJoin float64 `json:"replicated_bytes_per_join,omitempty"`
+}
+
+// failover describes the loss of the node. A gap is a participant's longest, in any of its streams.
+type failover struct {
+	Participants        int     `json:"participants"`
+	Lost                int     `json:"participants_lost"`
+	AudioGapP99         float64 `json:"audio_gap_seconds_p99"`
+	VideoGapP50         float64 `json:"video_gap_seconds_p50"`
+	VideoGapP99         float64 `json:"video_gap_seconds_p99"`
+	ReactionReplication float64 `json:"replication_bits_per_second_with_reactions"`
 }
 
 type step struct {
@@ -59,6 +84,11 @@ type step struct {
 	ServerCores  float64 `json:"server_cpu_cores,omitempty"`
 	RSSBytes     float64 `json:"rss_bytes,omitempty"`
 	ReducesVideo bool    `json:"video_reduced"`
+	Resource     string  `json:"scarcest_resource,omitempty"`
+	ResourceUsed float64 `json:"scarcest_resource_used_ratio,omitempty"`
+	ServerDrops  float64 `json:"server_drops"`
+	Replication  float64 `json:"replication_bits_per_second,omitempty"`
+	Arrival      arrival `json:"arrival"`
 
 	GeneratorCPU   float64 `json:"generator_cpu_ratio"`
 	GeneratorLoad  float64 `json:"load_reached_ratio"`
@@ -89,9 +119,29 @@ func (s step) findLimit(maxDelay float64) (_ limit, reason string) {
 	return limitQuality, reason
 }
 
+const (
+	resourceGenerator = "load generator"
+	// minExhausted is the used share from which a node's resource explains a limit. It is below the 0.8 at which
+	// a node refuses, because shedding and the end of the joins lower the share.
+	minExhausted = 0.6
+)
+
+// findResource returns what ran out, or "".
+func (r *result) findResource() string {
+	last := r.Steps[len(r.Steps)-1]
+	switch {
+	case r.Limit == limitGenerator:
+		return resourceGenerator
+	case r.Limit == limitMax || r.Limit == limitInterrupted:
+	case last.ResourceUsed >= minExhausted || last.ReducesVideo:
+		return last.Resource
+	}
+	return ""
+}
+
 func formatShare(share float64) string { return fmt.Sprintf("%.1f %%", 100*min(1, share)) }
 
-var columns = []string{"participants", "Mbit/s", "audio", "video", "delay p99", "server CPU", "generator CPU"}
+var columns = []string{"participants", "Mbit/s", "audio", "video", "delay p99", "server CPU", "generator CPU", "joins/s"}
 
 func (s step) formatCells() []string {
 	server := "unknown"
@@ -100,14 +150,14 @@ func (s step) formatCells() []string {
 	}
 	return []string{
 		fmt.Sprint(s.Participants), fmt.Sprintf("%.0f", s.BitsPerSecond/1e6), formatShare(s.Audio), formatShare(s.Video),
-		fmt.Sprintf("%.1f ms", 1e3*s.DelayP99), server, formatShare(s.GeneratorCPU),
+		fmt.Sprintf("%.1f ms", 1e3*s.DelayP99), server, formatShare(s.GeneratorCPU), fmt.Sprintf("%.1f", s.Arrival.Rate),
 	}
 }
 
 func (s step) formatProgress() string {
-	cells := s.formatCells()
-	for i, name := range columns {
-		cells[i] = name + " " + cells[i]
+	cells := s.formatCells()[:len(columns)-1] // without the arrival
+	for i := range cells {
+		cells[i] = columns[i] + " " + cells[i]
 	}
 	return strings.Join(cells, ", ")
 }
@@ -118,10 +168,21 @@ func (r *result) listFigures() []report.Figure {
 		bound = "at least "
 	}
 	figures := []report.Figure{{Name: "Participants at full quality", Value: fmt.Sprint(bound, r.Participants), Main: true}}
-	if r.PerCore > 0 {
+	if r.PerCore > 0 && r.Resource != "uplink" {
 		figures = append(figures,
 			report.Figure{Name: "Server cores", Value: fmt.Sprint(r.Cores), Main: true},
 			report.Figure{Name: "Participants per core", Value: fmt.Sprintf("%s%.0f", bound, r.PerCore), Main: true})
+	}
+	add := func(name, format string, values ...any) {
+		figures = append(figures, report.Figure{Name: name, Value: fmt.Sprintf(format, values...)})
+	}
+	if i := slices.IndexFunc(r.Steps, func(s step) bool { return s.Participants == r.Participants }); i >= 0 && r.Steps[i].Replication > 0 {
+		add("Traffic between nodes", "%.1f Mbit/s, and %.2f MB for each join", r.Steps[i].Replication/1e6, r.Steps[i].Arrival.ReplicatedPerJoin/1e6)
+	}
+	if f := r.Failover; f != nil {
+		add("With ten reactions a second", "%.1f Mbit/s", f.ReactionReplication/1e6)
+		add("Gap after the kill, p99", "audio %.0f ms, video %.0f ms", 1e3*f.AudioGapP99, 1e3*f.VideoGapP99)
+		add("Participants whose media did not return", "%d of %d", f.Lost, f.Participants)
 	}
 	return figures
 }
@@ -131,10 +192,18 @@ func (r *result) listSummary() []string {
 	if r.Encrypted {
 		kind = "Encrypted"
 	}
-	lines := []string{kind + " meetings of ten on " + r.Target + ".", "The run ended because " + r.Reason + "."}
+	lines := []string{
+		fmt.Sprintf("%s meetings of up to %d with %d cameras, over %s, on %s.", kind, r.Size, r.Cameras, transportNames[r.Transport], r.Target),
+		"The run ended because " + r.Reason + ".",
+	}
+	if n := len(r.Steps); n > 0 && r.Resource != "" && r.Resource != resourceGenerator {
+		lines = append(lines, fmt.Sprintf("The server's %s ran out: %s was in use in the last step.", r.Resource, formatShare(r.Steps[n-1].ResourceUsed)))
+	} else if n > 0 && r.Cores > 0 && (r.Limit == limitQuality || r.Limit == limitRefused) {
+		lines = append(lines, "The server had CPU time and uplink to spare in the last step. Check the network and the server's limits, or lower --rate.")
+	}
 	if r.Participants == 0 && len(r.Steps) > 0 {
 		advice := "Lower --start."
-		if r.Steps[0].Participants == meetingSize {
+		if r.Steps[0].Participants <= 10 {
 			advice = "Check the network, and the load on both machines."
 		}
 		lines = append(lines, "The first step already failed, so the capacity is unknown. "+advice)
@@ -143,7 +212,7 @@ func (r *result) listSummary() []string {
 		lines = append(lines, "The load generator was the limit, not the server: run it on a larger or less busy machine.")
 	}
 	if r.Cores == 0 {
-		lines = append(lines, "Pass --metrics for the server's CPU and the participants per core.")
+		lines = append(lines, "Pass --metrics for the server's CPU, the participants per core, and the resource that ran out.")
 	}
 	return lines
 }
@@ -205,7 +274,7 @@ func (r *result) Page() report.Page {
 			chart("Traffic to the participants", "Mbit/s", r.buildSeries("traffic", func(s step) float64 { return s.BitsPerSecond / 1e6 })),
 		},
 		Notes: []string{
-			"Each participant publishes simulcast video, and receives one large video, eight small ones and up to three voices.",
+			"Each camera sends simulcast video. A participant receives one camera large, the others small, and up to three voices.",
 			fmt.Sprintf("At full quality, %.0f %% of the audio and %.0f %% of the video arrive, the p99 delay is at most %.0f ms, and the server reduces no video.",
 				100*minAudio, 100*minVideo, 1e3*r.MaxDelay),
 		},

@@ -27,3 +27,23 @@ func TestLimitIsBlamedOnTheRightSide(t *testing.T) {
 		}
 	}
 }
+
+func TestResourceIsNamed(t *testing.T) {
+	for _, c := range []struct {
+		limit   limit
+		last    step
+		want    string
+		perCore bool
+	}{
+		{limitRefused, step{Resource: "uplink", ResourceUsed: 0.83}, "The server's uplink ran out", false},
+		{limitReduced, step{Resource: "CPU", ResourceUsed: 0.5, ReducesVideo: true}, "The server's CPU ran out", true},
+		{limitQuality, step{Resource: "CPU", ResourceUsed: 0.2}, "had CPU time and uplink to spare", true},
+		{limitGenerator, step{Resource: "CPU", ResourceUsed: 0.7}, "The load generator was the limit", true},
+	} {
+		r := result{Participants: 10, Cores: 3, PerCore: 3.3, Limit: c.limit, Steps: []step{c.last}}
+		r.Resource = r.findResource()
+		if text := r.Text(); !strings.Contains(text, c.want) || strings.Contains(text, "Participants per core") != c.perCore {
+			t.Errorf("want %q:\n%s", c.want, text)
+		}
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 )
 
 // Server is a running appliance.
@@ -23,6 +24,7 @@ type Server struct {
 	Media string // address of the media port
 	TLS   *tls.Config
 	Cert  string // file that TLS trusts
+	Token string // creates meetings, which a caller on loopback may do without it
 	admin *tls.Config
 	dial  func(context.Context, string, string) (net.Conn, error)
 }
@@ -31,7 +33,7 @@ type Server struct {
 // one is offered first.
 const configuration = `
 [server]
-listen = "127.0.0.1:0"
+listen = "%s:0"
 admin_listen = "127.0.0.1:0"
 
 [media]
@@ -64,6 +66,7 @@ type Options struct {
 	Viewers int    // most of one broadcast; 0: the default
 	Profile string // file for CPU profiles, which SIGUSR2 begins and ends; empty: none
 	Public  string // the address that clients are told; empty: 127.0.0.1
+	Listen  string // the address of the HTTPS port; empty: 127.0.0.1
 	Config  string // more of the configuration: tables that are not in the bench's own
 	// DefaultLoudest keeps the default of media.loudest. Otherwise all audio is forwarded, as it is by
 	// the servers that Sotto is compared with.
@@ -106,7 +109,7 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 			if o.RelayOnly {
 				return exec.Command(o.Binary, append(args, "--admin")...), os.WriteFile(file, append(fmt.Appendf(nil, relayConfiguration, public), o.Config...), 0o600)
 			}
-			if err := os.WriteFile(file, append(fmt.Appendf(nil, configuration, public, max(100, o.People), media), o.Config...), 0o600); err != nil {
+			if err := os.WriteFile(file, append(fmt.Appendf(nil, configuration, cmp.Or(o.Listen, "127.0.0.1"), public, max(100, o.People), media), o.Config...), 0o600); err != nil {
 				return nil, err
 			}
 			if o.Profile != "" {
@@ -139,6 +142,9 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 			return false, nil
 		}
 		s.URL, s.Admin, s.Media = node.URL, node.Admin, node.Media
+		if token, err := os.ReadFile(filepath.Join(data, "owner-token")); err == nil && o.Listen != "" {
+			s.Token = strings.TrimSpace(string(token))
+		}
 		s.Cert = filepath.Join(data, "tls", "cert.pem")
 		if s.TLS, err = Trust(s.Cert); err == nil {
 			s.admin, err = Trust(filepath.Join(data, "admin", "cert.pem"))

@@ -1,10 +1,13 @@
 package installation
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
+	"net/url"
 	"os"
 	"runtime"
 	"strings"
@@ -13,6 +16,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/child"
 	"github.com/sotto-edge/sotto/bench/internal/proc"
+	"github.com/sotto-edge/sotto/internal/lab"
 )
 
 // An Installation is the appliance or cluster under load. It is safe for concurrent use.
@@ -25,6 +29,7 @@ type Installation struct {
 	url, bearer string
 	tls         *tls.Config
 	private     *child.Server // nil with a URL
+	cluster     *lab.Lab      // replaces private after OpenCluster
 	nodes       []metricsReader
 
 	mu       sync.Mutex
@@ -34,7 +39,12 @@ type Installation struct {
 // Open connects to the installation that the flags name, or else starts a private appliance.
 func Open(ctx context.Context, o Options, private child.Options) (in *Installation, err error) {
 	if o.URL == "" {
-		return startPrivate(ctx, o.Cores, private)
+		return startPinned(o.Cores, func(in *Installation) (err error) {
+			if in.private, err = child.Start(ctx, private); err == nil {
+				in.url, in.tls, in.bearer, in.nodes = in.private.URL, in.private.TLS, in.private.Token, []metricsReader{in.private.Metrics}
+			}
+			return err
+		})
 	}
 	in = &Installation{}
 	if in.url, err = parseOrigin("--url", o.URL); err != nil {
@@ -79,7 +89,7 @@ func loadRoots(file string) (*tls.Config, error) {
 	return &tls.Config{RootCAs: cfg.RootCAs}, nil // a load balancer may lack TLS 1.3
 }
 
-func startPrivate(ctx context.Context, cores int, o child.Options) (_ *Installation, err error) {
+func startPinned(cores int, start func(*Installation) error) (*Installation, error) {
 	if cores < 0 {
 		cores = min(1, runtime.NumCPU()-1)
 	}
@@ -88,20 +98,25 @@ func startPrivate(ctx context.Context, cores int, o child.Options) (_ *Installat
 		return nil, err
 	}
 	in := &Installation{SharesCores: cores == 0}
-	err = split.StartServers(func() (err error) {
-		in.private, err = child.Start(ctx, o)
-		return err
-	})
-	if err != nil {
+	if err := split.StartServers(func() error { return start(in) }); err != nil {
 		return nil, errors.Join(err, in.Close())
 	}
-	in.url, in.tls, in.nodes = in.private.URL, in.private.TLS, []metricsReader{in.private.Metrics}
 	return in, nil
+}
+
+// FindHTTPSPort returns the address of the HTTPS port, and the configuration for TLS connections to it.
+func (in *Installation) FindHTTPSPort() (address string, cfg *tls.Config) {
+	u, _ := url.Parse(in.url) // it is valid
+	cfg = in.tls.Clone()
+	cfg.ServerName, cfg.NextProtos = u.Hostname(), nil
+	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443")), cfg
 }
 
 // String names the installation in a report.
 func (in *Installation) String() string {
 	switch {
+	case in.cluster != nil:
+		return "one node of a private cluster of three"
 	case in.private == nil:
 		return in.url
 	case in.SharesCores:
@@ -115,7 +130,7 @@ func (in *Installation) CountLost() (n int, reason error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	for _, s := range in.sessions {
-		if err := context.Cause(s.ctx); err != nil {
+		if err := context.Cause(s.ctx); err != nil && !s.left.Load() {
 			n, reason = n+1, err
 		}
 	}
@@ -126,11 +141,14 @@ func (in *Installation) CountLost() (n int, reason error) {
 func (in *Installation) Close() error {
 	var leaving sync.WaitGroup
 	for _, s := range in.sessions {
-		leaving.Go(s.leave)
+		leaving.Go(s.Leave)
 	}
 	leaving.Wait()
-	if in.private == nil {
-		return nil
+	switch {
+	case in.cluster != nil:
+		return in.cluster.Close()
+	case in.private != nil:
+		return in.private.Stop()
 	}
-	return in.private.Stop()
+	return nil
 }

@@ -30,6 +30,7 @@ type Session struct {
 	cancel   context.CancelCauseFunc
 	work     sync.WaitGroup
 	hasKeys  chan struct{}
+	left     atomic.Bool
 	lastSeq  atomic.Int64
 	requests sync.Map // chan wire.Reply by request ID
 
@@ -93,7 +94,7 @@ func (s *Session) sendJoin(token string, publish []wire.Publication) error {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	s.conn.SetReadLimit(maxFrameBytes)
-	err := s.Send(&wire.Join{Version: wire.Version, E2EE: wire.E2EEVersion, Token: token, Name: "Benchmark", Client: "sotto-bench", Publish: publish})
+	err := s.Send(&wire.Join{Version: wire.Version, E2EE: wire.E2EEVersion, Token: token, Name: "Benchmark", Client: "sotto-bench", Publish: publish, TransientReactions: true})
 	if err != nil {
 		return err
 	}
@@ -146,15 +147,21 @@ func (s *Session) Send(r wire.Request) error { return s.writeRequest(r, nil) }
 
 // Request sends a request and waits until it has succeeded.
 func (s *Session) Request(ctx context.Context, r wire.Request) error {
+	_, err := s.Ask(ctx, r)
+	return err
+}
+
+// Ask is Request with the reply.
+func (s *Session) Ask(ctx context.Context, r wire.Request) (wire.Reply, error) {
 	replies := make(chan wire.Reply, 1)
 	if err := s.writeRequest(r, replies); err != nil {
-		return err
+		return nil, err
 	}
 	reply, err := Await(ctx, s, "a reply", replies)
 	if failure, failed := reply.(*wire.Failure); failed {
-		return fmt.Errorf("%s: %w", r.Kind(), &failure.Error)
+		return nil, fmt.Errorf("%s: %w", r.Kind(), &failure.Error)
 	}
-	return err
+	return reply, err
 }
 
 func (s *Session) writeRequest(r wire.Request, replies chan wire.Reply) error {
@@ -181,7 +188,7 @@ func (s *Session) readFrames(handle EventHandler) (err error) {
 		}
 	}
 	for noteKeys := sync.OnceFunc(func() { close(s.hasKeys) }); ; {
-		_, text, err := s.conn.Read(context.Background()) // leave closes the connection
+		_, text, err := s.conn.Read(context.Background()) // Leave closes the connection
 		if err != nil {
 			return err
 		}
@@ -191,7 +198,7 @@ func (s *Session) readFrames(handle EventHandler) (err error) {
 		case frame.Reply != nil:
 			err = s.deliverReply(frame.Re, frame.Reply)
 		default:
-			s.lastSeq.Store(frame.Seq)
+			s.lastSeq.Store(max(s.lastSeq.Load(), frame.Seq))
 			if err = handle(s, frame.Event); err == nil && member != nil {
 				err = member.HandleEvent(frame.Event)
 			}
@@ -224,7 +231,11 @@ func (s *Session) sendPings() {
 	}
 }
 
-func (s *Session) leave() {
+// Leave ends the session. It may be called more than once.
+func (s *Session) Leave() {
+	if s.left.Swap(true) {
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
 	defer cancel()
 	_ = s.Request(ctx, &wire.Leave{}) // otherwise the session expires

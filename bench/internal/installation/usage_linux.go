@@ -22,6 +22,11 @@ type Usage struct {
 	MediaThreads int
 	RSSBytes     float64
 	ReducesVideo bool // any media thread
+	// Resource is what a node has the least of to spare, and ResourceUsed its used share.
+	Resource     string
+	ResourceUsed float64
+	// ReplicatedBytes counts the checkpoints for standbys, and Drops the packets that found no room in a node.
+	ReplicatedBytes, Drops float64
 
 	serverSeconds, generatorSeconds, otherSeconds float64 // of CPU time
 }
@@ -31,6 +36,19 @@ type Usage struct {
 func (u Usage) MeasureCPU(since Usage) (serverCores, generatorShare float64) {
 	seconds := u.At.Sub(since.At).Seconds()
 	return max(0, u.serverSeconds-since.serverSeconds) / seconds, (u.generatorSeconds - since.generatorSeconds) / seconds / float64(runtime.GOMAXPROCS(0))
+}
+
+// MeasureReplication returns the bit rate of the checkpoints since an earlier reading.
+func (u Usage) MeasureReplication(since Usage) float64 {
+	return 8 * max(0, u.ReplicatedBytes-since.ReplicatedBytes) / u.At.Sub(since.At).Seconds()
+}
+
+// resources names the metrics of a node's budget.
+var resources = map[string]string{
+	"sotto_sfu_budget_threads_used_ratio":   "media threads",
+	"sotto_sfu_budget_process_used_ratio":   "CPU",
+	"sotto_sfu_budget_cpu_quota_used_ratio": "CPU quota",
+	"sotto_sfu_budget_uplink_used_ratio":    "uplink",
 }
 
 // MeasureOtherWork returns the cores that anything else has used on this machine since an earlier reading.
@@ -55,13 +73,20 @@ func (in *Installation) ReadUsage(ctx context.Context) (u Usage, err error) {
 				u.MediaThreads++
 			case "sotto_sfu_shards_video_reduction_level":
 				u.ReducesVideo = u.ReducesVideo || value > 0
+			case "sotto_cluster_checkpoint_bytes_total":
+				u.ReplicatedBytes += value
+			case "sotto_sfu_shards_link_drops_total", "sotto_sfu_shards_beside_drops_total", "sotto_sfu_socket_receive_drops_total":
+				u.Drops += value
+			}
+			if resources[series] != "" && value > u.ResourceUsed {
+				u.Resource, u.ResourceUsed = resources[series], value
 			}
 		}
 	}
 	own, err := proc.Of(0)
 	u.At, u.generatorSeconds = time.Now(), own.CPU().Seconds()
 	busy, errBusy := proc.Busy()
-	if u.otherSeconds = busy.Seconds() - u.generatorSeconds; in.private != nil {
+	if u.otherSeconds = busy.Seconds() - u.generatorSeconds; in.private != nil || in.cluster != nil {
 		u.otherSeconds -= u.serverSeconds
 	}
 	return u, errors.Join(err, errBusy)

@@ -47,6 +47,9 @@ type stream struct {
 	sampled   [64]sample
 	wantsEnd  bool   // a packet of the current frame was sampled
 	frameEnd  sample // the last packet of the latest such frame
+
+	lastAt, longestGap int64 // see Sink.TakeGaps
+	watched            bool
 }
 
 // sample is a packet that was handed on to be opened.
@@ -105,6 +108,7 @@ func (a *account) take(b []byte, at int64) (on bool) {
 	} else {
 		a.audioPackets++
 	}
+	s.lastAt, s.longestGap = at, max(s.longestGap, at-s.lastAt)
 	a.packets++
 	a.bytes += uint64(len(b))
 	every := a.step(s)

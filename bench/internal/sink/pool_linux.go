@@ -1,7 +1,9 @@
 package sink
 
 import (
+	"encoding/binary"
 	"errors"
+	"net/netip"
 	"runtime"
 	"slices"
 	"sync"
@@ -139,7 +141,7 @@ func (s *Pool) run() {
 			time.Sleep(quietEvery)
 		}
 		for i, k := range all {
-			if polled[i].Revents == 0 {
+			if polled[i].Revents == 0 && !k.hasTunnel() {
 				continue
 			}
 			s.Drain(k)
@@ -154,6 +156,11 @@ func (s *Pool) run() {
 func (s *Pool) Drain(k *Sink) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	if k.tunnel != nil && k.fd >= 0 {
+		now := time.Now().UnixNano()
+		k.tunnel.Receive(func(b []byte, from netip.AddrPort) { k.take(b, from, now) })
+		return
+	}
 	for k.fd >= 0 {
 		for i := range s.messages {
 			s.messages[i].header.SetControllen(timestampSize)
@@ -163,17 +170,9 @@ func (s *Pool) Drain(k *Sink) {
 			return
 		}
 		for i := range int(n) {
-			b := s.buffer[i*sinkDatagram:][:s.messages[i].length]
-			at := timestamp(s.control[i][:s.messages[i].header.Controllen])
-			if k.turns != nil {
-				k.turns.datagram(b, at, server)
-			}
-			if k.guard != nil {
-				k.guard.take(b)
-			}
-			if k.account.take(b, at) {
-				k.hand(b, &s.sources[i])
-			}
+			source := &s.sources[i]
+			from := netip.AddrPortFrom(netip.AddrFrom4(source.Addr), binary.BigEndian.Uint16(binary.NativeEndian.AppendUint16(nil, source.Port)))
+			k.take(s.buffer[i*sinkDatagram:][:s.messages[i].length], from, timestamp(s.control[i][:s.messages[i].header.Controllen]))
 		}
 		if int(n) < sinkBatch {
 			return

@@ -1,7 +1,6 @@
 package sink
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -32,9 +31,24 @@ type Sink struct {
 	standbys bool // the socket is not connected, and reaches other nodes too
 	anyHost  bool // those nodes need not have the server's address
 	via      func(server netip.AddrPort) (netip.AddrPort, error)
+	tunnel   Tunnel // nil: datagrams use fd
 	turns    *Turns
 	account  account
 	guard    *guard // nil: nobody looks at indices
+}
+
+// A Tunnel carries a Sink's datagrams over TCP or through TURN. Neither Send nor Receive waits.
+type Tunnel interface {
+	Send(b []byte, to netip.AddrPort)
+	Receive(take func(b []byte, from netip.AddrPort))
+	Close() error
+}
+
+// UseTunnel replaces the socket by a tunnel, which is closed with it. Arrival times are then those of reading.
+func (k *Sink) UseTunnel(t Tunnel) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.tunnel = t
 }
 
 // datagram is one that the client is to read.
@@ -133,12 +147,19 @@ func (k *Sink) Watch(t *Turns) {
 	k.turns = t
 }
 
-// hand gives pion a datagram. The lock is held.
-func (k *Sink) hand(b []byte, source *unix.RawSockaddrInet4) {
-	from := k.server
-	if k.standbys {
-		port := binary.BigEndian.Uint16(binary.NativeEndian.AppendUint16(nil, source.Port))
-		from = netip.AddrPortFrom(netip.AddrFrom4(source.Addr), port)
+// take accounts for a datagram, and gives it to pion if that needs it. The lock is held.
+func (k *Sink) take(b []byte, from netip.AddrPort, at int64) {
+	if k.turns != nil {
+		k.turns.datagram(b, at, server)
+	}
+	if k.guard != nil {
+		k.guard.take(b)
+	}
+	if !k.account.take(b, at) {
+		return
+	}
+	if !k.standbys {
+		from = k.server
 	}
 	select {
 	case k.in <- datagram{append([]byte(nil), b...), from}:
@@ -173,6 +194,10 @@ func (k *Sink) WriteToAddrPort(b []byte, to netip.AddrPort) (int, error) {
 	}
 	if len(b) > 1 && b[0]>>6 == 2 && !rtp.IsRTCP(b) {
 		k.left[b[1]&0x7f].Store(now)
+	}
+	if k.tunnel != nil {
+		k.tunnel.Send(b, to)
+		return len(b), nil
 	}
 	var address unix.Sockaddr
 	if k.standbys {
@@ -210,7 +235,9 @@ func (k *Sink) Close() error {
 	}
 	close(k.ended)
 	err := unix.Close(k.fd)
-	k.fd = -1
+	if k.fd = -1; k.tunnel != nil {
+		err = errors.Join(err, k.tunnel.Close())
+	}
 	if k.guard != nil {
 		k.pool.mu.Lock()
 		k.pool.past.add(k.guard.count)
@@ -266,6 +293,23 @@ func (k *Sink) ReadCounts() Counts {
 	return Counts{a.audioPackets, a.packets - a.audioPackets, a.bytes, uint64(memory[unix.SK_MEMINFO_DROPS]) + k.lost.Load()}
 }
 
+// TakeGaps returns the longest time without a packet in any audio stream and in any video stream, since the
+// last call. It considers the streams that had packets in the second before that call.
+func (k *Sink) TakeGaps() (audio, video time.Duration) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	now := time.Now().UnixNano()
+	for _, s := range k.account.streams {
+		if gap := time.Duration(max(s.longestGap, now-s.lastAt)); s.watched && s.video {
+			video = max(video, gap)
+		} else if s.watched {
+			audio = max(audio, gap)
+		}
+		s.longestGap, s.watched = 0, now-s.lastAt < int64(time.Second)
+	}
+	return audio, video
+}
+
 // Lost counts the packets that are missing between two states, over all streams.
 func (k *Sink) Lost(from, to map[uint32]int64) uint64 {
 	k.mu.Lock()
@@ -311,3 +355,9 @@ func (k *Sink) Missed() uint64 { return k.lost.Load() }
 
 // Departure returns when the newest packet of a payload type was handed to the kernel, on the wall clock.
 func (k *Sink) Departure(payloadType uint8) int64 { return k.left[payloadType&0x7f].Load() }
+
+func (k *Sink) hasTunnel() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.tunnel != nil
+}

@@ -56,7 +56,11 @@ func startMediasoup(ctx context.Context, c Config) (Server, error) {
 	if err := findMediasoup(c.Binary); err != nil {
 		return nil, err
 	}
-	node, err := startHTTPPeer(ctx, exec.Command("node", c.Binary, "--media", c.Address.String(), "--workers", strconv.Itoa(c.Workers)))
+	args := []string{c.Binary, "--media", c.Address.String(), "--workers", strconv.Itoa(c.Workers)}
+	if c.TCP {
+		args = append(args, "--tcp")
+	}
+	node, err := startHTTPPeer(ctx, exec.Command("node", args...))
 	if err != nil {
 		return nil, err
 	}

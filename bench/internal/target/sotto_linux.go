@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"net/netip"
 	"sync"
 	"syscall"
@@ -119,7 +120,16 @@ func Metrics(ctx context.Context, s Server) (map[string]float64, error) {
 }
 
 func startSotto(ctx context.Context, c Config) (Server, error) {
-	s, err := child.Start(ctx, child.Options{Binary: c.Binary, People: c.People, Profile: c.Profile, Public: c.Address.String(), Unprivileged: c.Unprivileged})
+	o := child.Options{Binary: c.Binary, People: c.People, Profile: c.Profile, Public: c.Address.String(), Unprivileged: c.Unprivileged}
+	if c.TCP { // the HTTPS port and the media port have the same number, as by default
+		port, err := findFreePort(c.Address)
+		if err != nil {
+			return nil, err
+		}
+		o.Listen = c.Address.String()
+		o.Env = []string{"SOTTO_SERVER_LISTEN=" + port.String(), fmt.Sprint("SOTTO_MEDIA_PORT=", port.Port()), "SOTTO_SERVER_MAX_CONNECTIONS_PER_SOURCE=0"}
+	}
+	s, err := child.Start(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -128,6 +138,14 @@ func startSotto(ctx context.Context, c Config) (Server, error) {
 		return nil, errors.Join(fmt.Errorf("bench: media port: %w", err), s.Stop())
 	}
 	return &sotto{s, place{url: s.URL, tls: s.TLS, media: netip.AddrPortFrom(c.Address, media.Port())}}, nil
+}
+
+func findFreePort(address netip.Addr) (netip.AddrPort, error) {
+	l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.AddrPortFrom(address, 0)))
+	if err != nil {
+		return netip.AddrPort{}, fmt.Errorf("bench: %w", err)
+	}
+	return netip.AddrPortFrom(address, l.Addr().(*net.TCPAddr).AddrPort().Port()), l.Close()
 }
 
 // PID implements Server.
@@ -141,7 +159,7 @@ func (s *sotto) Profile() error { return s.Signal(syscall.SIGUSR2) }
 
 // Open implements Server.
 func (s *sotto) Open(ctx context.Context) (Room, error) {
-	m, err := client.OpenMeeting(ctx, s.URL, s.TLS, "")
+	m, err := client.OpenMeeting(ctx, s.URL, s.TLS, s.Token)
 	if err != nil {
 		return nil, fmt.Errorf("bench: open a meeting: %w", err)
 	}

@@ -44,6 +44,8 @@ type Config struct {
 	Cluster bool
 	// Unprivileged runs a single Sotto node without root.
 	Unprivileged bool
+	// TCP makes a single Sotto node or mediasoup accept ICE-TCP, at the address that it offers for UDP.
+	TCP bool
 	// Workers is the number of mediasoup's worker processes.
 	Workers int
 }

@@ -34,6 +34,12 @@ type result struct {
 		CPU   float64 `json:"server_cpu_cores"`
 	}
 
+	Failover struct {
+		Participants int
+		Lost         int     `json:"participants_lost"`
+		VideoGap     float64 `json:"video_gap_seconds_p99"`
+	}
+
 	Held             int `json:"connections_held"`
 	Requests, Events struct{ Count int }
 	Retries          int
@@ -111,9 +117,24 @@ func TestPrivateAppliance(t *testing.T) {
 	suite.RequireRoot(t)
 	runBench(t, capacity, "--max", "10", "--veth").expectMedia(t, 1)
 	runBench(t, signaling).expectEvents(t)
-	expectFailure(t, "multiples of 10", capacity, "--max", "15")
+	expectFailure(t, "--size must be between", capacity, "--size", "1")
 	expectFailure(t, "need --url", signaling, "--token", "file")
 	expectFailure(t, "not an https URL", signaling, "--url", "localhost")
+}
+
+func TestCapacityOverEachTransport(t *testing.T) {
+	suite.Require(t, suite.Media)
+	for _, transport := range []string{"tcp", "turn", "turn-tcp", "turn-tls"} {
+		runBench(t, capacity, "--max", "10", "--size", "5", "--cameras", "3", "--transport", transport).expectMedia(t, 1)
+	}
+}
+
+func TestCapacityKillsTheNodeOfALargeMeeting(t *testing.T) {
+	suite.Require(t, suite.Media)
+	r := runBench(t, "bench capacity --failover --size 40 --start 40 --max 40 --cameras 3 --duration 2s --max-delay 1m")
+	if f := r.Failover; f.Participants != 40 || f.Lost > 0 || f.VideoGap <= 0 {
+		t.Errorf("got %+v, want media for all 40 after the kill", f)
+	}
 }
 
 // Row A12.
