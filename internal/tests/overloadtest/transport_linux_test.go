@@ -61,12 +61,12 @@ func TestEveryTransportSparesTheFirstMeeting(t *testing.T) {
 		t.Run(transport, func(t *testing.T) {
 			l := lab.Start(t, lab.Config{TOML: `media = {shards = 1}
 turn = {enabled = true, users = ["ann:her password"]}`})
-			n := limitNode(t, l.Nodes[0], l.URL)
+			n := limitNode(t, l.Nodes[0], "https://"+l.Nodes[0].HTTPS().String())
 			var first []*probe.Participant
 			for room := n.createRoom(); len(first) < 3; {
 				first = append(first, must.Get(n.join(room, probe.Config{VideoBitrate: 500_000, Client: n.connectOver(transport)}))(t))
 			}
-			n.startBench(l.CertFile, transport)
+			n.startBench(filepath.Join(n.DataDir, "tls/cert.pem"), transport)
 			n.halveCPUTime(first[0])
 			if rounds, sent := n.readMetric("sotto_sfu_shards_deferred_writes_total"), n.readMetric("sotto_sfu_shards_packets_out_total"); 100*rounds > sent {
 				t.Errorf("the shard left %v writes to goroutines, for %v packets", rounds, sent)
