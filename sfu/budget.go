@@ -49,6 +49,8 @@ const (
 	minMediaShare = 0.1
 	// backlogDemand is assumed while a shard is behind, because a quota does not show how much more is needed.
 	backlogDemand = 1.4
+	// overflowDemand is assumed once its input is lost, which includes the audio of every meeting.
+	overflowDemand = 3
 
 	// Video is reduced from one share of a shared resource to the other, before a queue forms. A queue would
 	// lower the bandwidth estimates in all meetings, and a throttled quota delays all audio.
@@ -86,6 +88,8 @@ func (g *sharedGovernor) addSample(demand, media float64, overflowed bool) {
 	if g.saturatedSamples++; demand < sharedShedFrom {
 		g.saturatedSamples = 0
 		g.restoreVideo(demand, sharedShedTo, 1)
+	} else if reserve := g.findReserve(); reserve > 0 && g.reduction == reserve && demand < 1 && !overflowed {
+		g.saturatedSamples = 0 // the oldest meeting does not pay for headroom
 	} else if !g.reduced && (g.saturatedSamples >= g.patience || overflowed || demand > urgentDemand) {
 		g.reduceVideo(int(math.Ceil((1-sharedShedTo/demand)*float64(maxReduction-g.reduction))), overflowed)
 	}
@@ -126,6 +130,9 @@ func (r *sharedResources) governQuota(u cpuquota.Usage, shards []loadSample) {
 			u.Share = max(u.Share, backlogDemand*s.backlog)
 			shards[i] = loadSample{utilization: min(s.utilization, u.Cores, cool), packetRate: s.packetRate}
 		}
+	}
+	if u.Throttled && overflowed {
+		u.Share = overflowDemand
 	}
 	r.quota.limit = fmt.Sprintf("%.3g CPUs", u.Cores)
 	r.quota.addSample(u.Share, media, overflowed)

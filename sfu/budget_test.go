@@ -56,6 +56,24 @@ func TestOldestConferenceOutlastsABacklog(t *testing.T) {
 	}
 }
 
+func TestOldestConferenceKeepsItsVideoWhileTheResourceLasts(t *testing.T) {
+	g := sharedGovernor{patience: quotaPatience, governor: newTestGovernor(20)}
+	for range 100 {
+		g.addSample(0.97, 0.97, false)
+	}
+	if g.reduction != 20 {
+		t.Errorf("the reduction is %d, want that of all other conferences", g.reduction)
+	}
+}
+
+func TestOverflowUnderAQuotaShedsMostVideoAtOnce(t *testing.T) {
+	r := newSharedResources(0, newTestGovernor(35))
+	r.governQuota(cpuquota.Usage{Cores: 0.25, Share: 1, Throttled: true}, []loadSample{{utilization: 1, backlog: 1, overflowed: true}})
+	if r.quota.reduction < 30 {
+		t.Errorf("the reduction is %d", r.quota.reduction)
+	}
+}
+
 func TestBudgetNamesTheScarcestResource(t *testing.T) {
 	r := newSharedResources(0, newTestGovernor(0))
 	var thread governor

@@ -11,11 +11,7 @@ import (
 	"time"
 )
 
-const (
-	mountPoint = "sys/fs/cgroup"
-	// searchInterval bounds the time until a new or changed quota is noticed.
-	searchInterval = time.Second
-)
+const mountPoint = "sys/fs/cgroup"
 
 // Usage describes the time between two measurements.
 type Usage struct {
@@ -30,10 +26,7 @@ type Meter struct {
 	// Root is the root file system.
 	Root fs.FS
 
-	dir        string
-	cores      float64
-	searchedAt time.Time
-	last       counters
+	last counters
 }
 
 type counters struct {
@@ -42,23 +35,21 @@ type counters struct {
 	seconds, ownSeconds, periods, throttled float64
 }
 
-// Measure returns the usage since the last call.
+// Measure returns the usage since the last call. It reads the quota each time, because a node has less than
+// a second to follow a lower one before its sockets overflow.
 func (m *Meter) Measure(now time.Time) Usage {
-	if now.Sub(m.searchedAt) >= searchInterval {
-		m.dir, m.cores = m.findQuota()
-		m.searchedAt = now
-	}
+	dir, cores := m.findQuota()
 	before := m.last
-	if m.last = (counters{}); m.cores == 0 {
+	if m.last = (counters{}); cores == 0 {
 		return Usage{}
 	}
-	if m.last = m.readCounters(now); before.dir != m.dir {
-		return Usage{Cores: m.cores}
+	if m.last = m.readCounters(dir, now); before.dir != dir {
+		return Usage{Cores: cores}
 	}
-	used := (m.last.seconds - before.seconds) / now.Sub(before.at).Seconds() / m.cores
-	own := (m.last.ownSeconds - before.ownSeconds) / now.Sub(before.at).Seconds() / m.cores
+	used := (m.last.seconds - before.seconds) / now.Sub(before.at).Seconds() / cores
+	own := (m.last.ownSeconds - before.ownSeconds) / now.Sub(before.at).Seconds() / cores
 	throttled := (m.last.throttled - before.throttled) / max(1, m.last.periods-before.periods)
-	return Usage{Cores: m.cores, Share: min(max(used, throttled), 1), OwnShare: own, Throttled: throttled > 0}
+	return Usage{Cores: cores, Share: min(max(used, throttled), 1), OwnShare: own, Throttled: throttled > 0}
 }
 
 // findQuota searches the process's cgroup and its ancestors. In a container that sees the host's paths,
@@ -87,12 +78,12 @@ func (m *Meter) findQuota() (dir string, cores float64) {
 	}
 }
 
-func (m *Meter) readCounters(now time.Time) counters {
-	stat := m.readFields(m.dir, "cpu.stat")
+func (m *Meter) readCounters(dir string, now time.Time) counters {
+	stat := m.readFields(dir, "cpu.stat")
 	find := func(key string) float64 { return parseField(stat, slices.Index(stat, key)+1) }
-	c := counters{dir: m.dir, at: now, seconds: find("usage_usec") / 1e6, periods: find("nr_periods"), throttled: find("nr_throttled")}
+	c := counters{dir: dir, at: now, seconds: find("usage_usec") / 1e6, periods: find("nr_periods"), throttled: find("nr_throttled")}
 	if c.seconds == 0 {
-		c.seconds = parseField(m.readFields(m.dir, "cpuacct.usage"), 0) / 1e9
+		c.seconds = parseField(m.readFields(dir, "cpuacct.usage"), 0) / 1e9
 	}
 	if c.ownSeconds = readProcessTime().Seconds(); c.seconds == 0 { // cgroup v1 with a separate hierarchy for accounting
 		c.seconds = c.ownSeconds

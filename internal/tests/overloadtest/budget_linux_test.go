@@ -130,16 +130,16 @@ func TestCPUQuotaSparesTheFirstMeeting(t *testing.T) {
 	first := n.startFirstMeeting()
 	n.startLoad()
 	n.startLoad()
-	n.halveCPUTime(first[0])
+	n.setQuota(n.measureCores(first[0]) / 2)
+	t.Logf("the quota is %.3f cores", n.cores)
 	n.expectProtection(first, time.Now(), sfu.ResourceCPUQuota, "the CPU quota is nearly used up")
 }
 
-// halveCPUTime sets the quota to half of what the node uses.
-func (n *limitedNode) halveCPUTime(p *probe.Participant) {
+// measureCores returns the node's use of CPU time once the bandwidth estimates have risen.
+func (n *limitedNode) measureCores(p *probe.Participant) float64 {
 	t := n.t
 	awaitMedia(t, p, time.Now().Add(3*time.Second))
 	before, from := n.readMetric("process_cpu_seconds_total"), time.Now()
 	awaitMedia(t, p, from.Add(3*time.Second))
-	n.setQuota((n.readMetric("process_cpu_seconds_total") - before) / time.Since(from).Seconds() / 2)
-	t.Logf("the quota is %.3f cores", n.cores)
+	return (n.readMetric("process_cpu_seconds_total") - before) / time.Since(from).Seconds()
 }

@@ -43,35 +43,41 @@ func (n *limitedNode) connectOver(transport string) client.Config {
 	return client.Config{Conn: must.Get(c.Allocate())(t)}
 }
 
-// startBench holds meetings of 60 participants in all until the test ends.
-func (n *limitedNode) startBench(certificate, transport string) {
+// startBench holds six meetings of ten until the test ends.
+func (n *limitedNode) startBench(transport string) {
 	t, token := n.t, filepath.Join(n.t.TempDir(), "token")
 	_, opener, _ := lab.Run(t, "ctl", "--data", n.DataDir, "tokens", "opener")
 	must.Succeed(t, os.WriteFile(token, []byte(opener), 0o600))
-	lab.StartProcess(t, nil, lab.Command(t, "bench", "capacity", "--url", n.url, "--ca", certificate, "--token", token,
+	lab.StartProcess(t, nil, lab.Command(t, "bench", "capacity", "--url", n.url, "--ca", filepath.Join(n.DataDir, "tls/cert.pem"), "--token", token,
 		"--transport", transport, "--start", "60", "--max", "60", "--rate", "20", "--duration", "10m"))
 	must.WaitFor(t, "the load", func() bool { return n.readMetric("sotto_signaling_sessions") == 63 })
 }
 
-// Everybody uses one transport, and the node gets half of the CPU time that they take.
+// Everybody uses one transport, and the node gets 60 % of the CPU time that they take. It admits meetings
+// up to 80 % of that, so they are twice what it can carry.
 func TestEveryTransportSparesTheFirstMeeting(t *testing.T) {
 	suite.Require(t, suite.Media)
 	suite.RequireRoot(t)
 	for _, transport := range []string{"udp", "tcp", "turn", "turn-tcp", "turn-tls"} {
 		t.Run(transport, func(t *testing.T) {
-			l := lab.Start(t, lab.Config{TOML: `media = {shards = 1}
+			l := lab.Start(t, lab.Config{TOML: `media = {shards = 1, public_addresses = ["127.0.0.1"]}
 turn = {enabled = true, users = ["ann:her password"]}`})
 			n := limitNode(t, l.Nodes[0], "https://"+l.Nodes[0].HTTPS().String())
 			var first []*probe.Participant
 			for room := n.createRoom(); len(first) < 3; {
 				first = append(first, must.Get(n.join(room, probe.Config{VideoBitrate: 500_000, Client: n.connectOver(transport)}))(t))
 			}
-			n.startBench(filepath.Join(n.DataDir, "tls/cert.pem"), transport)
-			n.halveCPUTime(first[0])
+			n.startBench(transport)
+			whole, from := n.measureCores(first[0]), time.Now()
+			t.Logf("the load takes %.3f cores", whole)
+			for step := range 12 { // as if its cameras were turned on within three seconds
+				n.setQuota(whole * float64(29-step) / 30)
+				awaitMedia(t, first[0], time.Now().Add(250*time.Millisecond))
+			}
 			if rounds, sent := n.readMetric("sotto_sfu_shards_deferred_writes_total"), n.readMetric("sotto_sfu_shards_packets_out_total"); 100*rounds > sent {
 				t.Errorf("the shard left %v writes to goroutines, for %v packets", rounds, sent)
 			}
-			n.expectProtection(first, time.Now(), sfu.ResourceCPUQuota, "the CPU quota is nearly used up")
+			n.expectProtection(first, from, sfu.ResourceCPUQuota, "the CPU quota is nearly used up")
 		})
 	}
 }
