@@ -28,9 +28,13 @@ const Lease = 4096
 // Handover is a serialized conference: all that another node needs to continue it, hop-by-hop keys
 // included. It cannot be printed or marshalled by accident; Expose returns the bytes.
 type Handover struct {
-	b     []byte
-	parts []plain.Part // known only in the process that made it
-	copy  uint64       // identifies a Copy in the process that made it; else 0
+	b    []byte
+	copy uint64 // identifies a Copy in the process that made it; else 0
+
+	// Internal is for Sotto's own services, and may change in any release.
+	Internal struct {
+		Parts []plain.Part // of an Export, for the replication of changes
+	}
 }
 
 // NewHandover takes bytes that came from Expose.
@@ -38,9 +42,6 @@ func NewHandover(b []byte) Handover { return Handover{b: b} }
 
 // Expose returns the bytes, not a copy. They decrypt and forge the media of every session.
 func (h Handover) Expose() []byte { return h.b }
-
-// Parts divides the bytes of an Export, for the replication of changes. Sotto's cluster uses it.
-func (h Handover) Parts() []plain.Part { return h.parts }
 
 // ICE returns the ICE-only copy of the same export. It is empty, and refused by Import, if h is
 // malformed or has the oldest layout.

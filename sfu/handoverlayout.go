@@ -53,7 +53,9 @@ func (s *conferenceState) encode(size int) (Handover, error) {
 	if s.code(w); s.Version == versionTrailer {
 		s.writeTrailer(w)
 	}
-	return Handover{b: w.Bytes(), parts: w.Parts()}, w.Err()
+	h := Handover{b: w.Bytes()}
+	h.Internal.Parts = w.Parts()
+	return h, w.Err()
 }
 
 // decodeHandover parses and validates b. The result aliases b.

@@ -37,8 +37,12 @@ type Checkpoint struct {
 	number  uint64
 	mode    sfu.HandoverMode
 	media   sfu.Handover
-	parts   []plain.Part
 	wiped   *atomic.Bool // shared by the copies of this value
+
+	// Internal is for Sotto's own services, and may change in any release.
+	Internal struct {
+		Parts []plain.Part // of an export, for the replication of changes
+	}
 }
 
 // NewCheckpoint takes bytes that came from Expose. Import and Update copy what they keep.
@@ -46,9 +50,6 @@ func NewCheckpoint(b []byte) Checkpoint { return Checkpoint{b: b} }
 
 // Expose returns the bytes, for the transfer to another node.
 func (c Checkpoint) Expose() []byte { return c.b }
-
-// Parts divides the bytes of an export, for the replication of changes. Sotto's cluster uses it.
-func (c Checkpoint) Parts() []plain.Part { return c.parts }
 
 // Wipe zeroizes the checkpoint, and lets later exports reuse its memory. Afterwards neither the
 // checkpoint nor the result of Expose may be used. Calling it is optional, and may be repeated.

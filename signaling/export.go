@@ -142,13 +142,15 @@ func (m *Meeting) takeState() {
 }
 
 func (m *Meeting) assembleCheckpoint(x *export, media sfu.Handover) (Checkpoint, error) {
-	e := envelope{version: x.version, room: m.room.id, sessions: uint32(x.sessions), media: media.Expose(), state: x.state, mediaParts: media.Parts(), stateParts: x.parts}
+	e := envelope{version: x.version, room: m.room.id, sessions: uint32(x.sessions), media: media.Expose(), state: x.state, mediaParts: media.Internal.Parts, stateParts: x.parts}
 	w := plain.NewWriter(bufpool.Get(len(e.room) + len(e.media) + len(e.state) + 32))
 	w.TrackParts()
 	if e.code(w); len(w.Bytes()) > MaxCheckpointBytes {
 		return Checkpoint{}, fmt.Errorf("%d bytes exceed the limit of %d", len(w.Bytes()), MaxCheckpointBytes)
 	}
-	return Checkpoint{b: w.Bytes(), meeting: m, number: x.number, mode: x.mode, media: media, parts: w.Parts(), wiped: new(atomic.Bool)}, w.Err()
+	c := Checkpoint{b: w.Bytes(), meeting: m, number: x.number, mode: x.mode, media: media, wiped: new(atomic.Bool)}
+	c.Internal.Parts = w.Parts()
+	return c, w.Err()
 }
 
 // writeRoomState encodes a room. The room's lock is held.

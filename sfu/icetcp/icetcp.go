@@ -26,6 +26,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/net/sendqueue"
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/udp"
 )
 
@@ -64,6 +65,9 @@ const longest = 2048
 
 // Server takes connections.
 type Server struct {
+	// Internal is for Sotto's own services, and may change in any release.
+	Internal struct{ Tunnels tunnel.Opener }
+
 	cfg Config
 
 	accepted, refused, framesIn, framesOut, bytesIn, bytesOut, dropsIn, dropsOut, idle, framing, late atomic.Uint64
@@ -93,7 +97,9 @@ func New(cfg Config) *Server {
 	if cfg.Idle == 0 {
 		cfg.Idle = 30 * time.Second
 	}
-	return &Server{cfg: cfg, conns: make(map[udp.Path]*conn), listeners: make(map[net.Listener]struct{})}
+	s := &Server{cfg: cfg, conns: make(map[udp.Path]*conn), listeners: make(map[net.Listener]struct{})}
+	s.Internal.Tunnels = tunnel.OpenerFunc(s.openTunnel)
+	return s
 }
 
 // Serve accepts connections until the listener or the Server is closed.
@@ -192,7 +198,7 @@ func (s *Server) drop(c *conn) {
 
 // Send sends a datagram to who is connected by that path. It copies b and does not block.
 func (s *Server) Send(p udp.Path, b []byte) {
-	if t := s.OpenTunnel(p, nil); t != nil && t.Send(b, false) {
+	if t := s.openTunnel(p, nil); t != nil && t.Send(b, false) {
 		t.Flush()
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/tcpmux"
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu"
@@ -143,7 +144,10 @@ func (m *Media) openSockets(predecessor *upgrade.Sockets, node sfu.Config) (err 
 // serveICETCP accepts media over TCP.
 func (m *Media) serveICETCP(port *tcpmux.Mux, log *slog.Logger) {
 	m.iceTCP = icetcp.New(icetcp.Config{Receiver: m.Node})
-	m.Node.Carry(udp.Stream, m.iceTCP)
+	m.Node.Carry(udp.Stream, struct {
+		sfu.Carrier
+		tunnel.Opener
+	}{m.iceTCP, m.iceTCP.Internal.Tunnels})
 	m.serving.Go(func() {
 		if err := m.iceTCP.Serve(port.ICE); err != nil {
 			log.Error("ICE-TCP listener failed", "err", err)

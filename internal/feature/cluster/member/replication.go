@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/replica"
+	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/internal/system/gcdefer"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -211,6 +212,8 @@ type meetingCheckpoint struct {
 }
 
 func (c meetingCheckpoint) Full() []byte { return c.Expose() }
+
+func (c meetingCheckpoint) Parts() []plain.Part { return c.Internal.Parts }
 
 func (c meetingCheckpoint) ICE() []byte { return c.Checkpoint.ICE().Expose() }
 
