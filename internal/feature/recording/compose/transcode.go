@@ -22,7 +22,8 @@ const (
 
 // Transcoder converts one track of an FLV stream to what every browser plays: Opus, or VP8 of at most
 // 1280×720 and about 30 frames per second with a key frame every two seconds. Encoders default to
-// AAC, B-frames and long key frame intervals, none of which suits WebRTC.
+// AAC, B-frames and long key frame intervals, none of which suits WebRTC. The colors become those of
+// Rec. 601, VP8's only matrix (RFC 6386 §9.2). The size stays that of the first frame.
 type Transcoder struct {
 	// Input takes the FLV stream.
 	Input io.WriteCloser
@@ -47,7 +48,8 @@ func (f *FFmpeg) StartTranscoder(ctx context.Context, isVideo bool) (*Transcoder
 		output = []string{
 			"-map", "0:v:0", "-fps_mode", "passthrough", "-enc_time_base", "1:1000", "-vf",
 			"select='isnan(prev_selected_t)+gte(t-prev_selected_t,0.025)'," +
-				"scale='min(1280,iw)':'min(720,ih)':force_original_aspect_ratio=decrease:force_divisible_by=2,format=yuv420p",
+				"scale='min(1280,iw)':'min(720,ih)':force_original_aspect_ratio=decrease:force_divisible_by=2:" +
+				"out_color_matrix=bt601:out_range=tv,format=yuv420p",
 			"-c:v", "libvpx", "-deadline", "realtime", "-cpu-used", "-8", "-lag-in-frames", "0", "-crf", "10", "-b:v", "1500k", "-bufsize", "1500k",
 			"-force_key_frames", "expr:isnan(prev_forced_t)+gte(t,prev_forced_t+2)", "-f", "ivf",
 		}

@@ -5,7 +5,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
+	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/abema/go-mp4"
@@ -20,6 +23,8 @@ const (
 	playoutDelay = 400 * time.Millisecond
 	// maxLead is how far an encoder's timestamps may jump ahead.
 	maxLead = 10 * time.Second
+	// maxStepBack is how far they may go back before they count as restarted.
+	maxStepBack = time.Second
 	// maxBacklog is the number of bytes of a track that wait for the admission.
 	maxBacklog = 4 << 20
 
@@ -106,6 +111,31 @@ type flvTrack struct {
 	// cannot request another one.
 	backlog []byte
 	first   flvTag
+
+	// An encoder's timestamps may restart. offset keeps them continuous, and last is the latest with it.
+	offset, last time.Duration
+
+	// A new sequence header needs a new transcoder, whose frames follow those of the previous one.
+	replaced      *atomic.Bool
+	done, earlier chan struct{} // closed when the latest transcoder has played, and the one before it
+	out           *track        // belongs to the transcoder that is playing
+}
+
+// rebaseTag reports whether the track's timestamps have restarted. It then takes the other track's offset if
+// that has just restarted too, which keeps them in sync.
+func (t *flvTrack) rebaseTag(tag *flvTag, other *flvTrack) (restarted bool) {
+	if tag.isConfig { // many encoders give it the time 0
+		tag.dts, tag.pts = t.last, t.last
+		return false
+	}
+	if restarted = tag.dts+t.offset < t.last-maxStepBack; restarted {
+		if t.offset = t.last + time.Millisecond - tag.dts; (other.offset - t.offset).Abs() < maxStepBack {
+			t.offset = other.offset
+		}
+	}
+	tag.dts, tag.pts = tag.dts+t.offset, tag.pts+t.offset
+	t.last = tag.dts
+	return restarted
 }
 
 func (t *flvTrack) extendBacklog(tag flvTag) {
@@ -131,6 +161,14 @@ func (d *flvDemuxer) write(m message.Message) error {
 		return err
 	}
 	t := &d.tracks[tag.kind-audioTag]
+	if t.rebaseTag(&tag, &d.tracks[videoTag-tag.kind]) {
+		d.encoder.cfg.Log.Info("the encoder's timestamps restarted", slog.String("room", d.encoder.Ticket.Room))
+	}
+	if tag.kind == videoTag && tag.isConfig && t.transcoder != nil && !bytes.Equal(tag.body, t.config.body) {
+		t.replaced.Store(true)
+		_ = t.transcoder.Input.Close() // ffmpeg then ends after its last frame
+		t.transcoder = nil
+	}
 	data := tag.encode(tag.dts)
 	if t.transcoder == nil {
 		if t.extendBacklog(tag); t.backlog == nil || !d.encoder.isAdmitted() {
@@ -139,7 +177,7 @@ func (d *flvDemuxer) write(m message.Message) error {
 		if d.origin.IsZero() { // the backlog is overdue, and adds no delay
 			d.origin = time.Now().Add(playoutDelay - tag.dts)
 		}
-		if t.transcoder, err = d.startTrack(t.first); err != nil {
+		if err := d.startTranscoder(t); err != nil {
 			return err
 		}
 		data, t.backlog = t.backlog, nil
@@ -151,26 +189,41 @@ func (d *flvDemuxer) write(m message.Message) error {
 	return nil
 }
 
-func (d *flvDemuxer) startTrack(first flvTag) (*compose.Transcoder, error) {
-	e := d.encoder
+func (d *flvDemuxer) startTranscoder(t *flvTrack) error {
+	e, first := d.encoder, t.first
+	if t.earlier != nil {
+		<-t.earlier // at most two run at a time
+	}
 	transcoder, err := d.ffmpeg.StartTranscoder(e.ctx, first.kind == videoTag)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	codec, start := map[byte]string{audioTag: "opus", videoTag: "vp8"}[first.kind], d.origin.Add(first.pts)
+	codec, replaced, previous, done := map[byte]string{audioTag: "opus", videoTag: "vp8"}[first.kind], new(atomic.Bool), t.done, make(chan struct{})
+	t.transcoder, t.replaced, t.earlier, t.done = transcoder, replaced, previous, done
 	e.tracks.Go(func() {
-		err := playFrames(e, codec, transcoder, start)
-		e.end(fmt.Errorf("%s: %w", codec, errors.Join(err, transcoder.Close())))
+		defer close(done)
+		var err error
+		if previous != nil {
+			<-previous
+		}
+		if t.out == nil {
+			t.out, err = e.publish(codec)
+		}
+		if err == nil {
+			err = playFrames(e, t.out, transcoder, d.origin, first.pts)
+		}
+		if closeErr := transcoder.Close(); !replaced.Load() || !errors.Is(err, io.EOF) {
+			e.end(fmt.Errorf("%s: %w", codec, errors.Join(err, closeErr)))
+		}
 	})
-	return transcoder, nil
+	return nil
 }
 
-// playFrames publishes a transcoder's frames, each when it is due.
-func playFrames(e *encoder, codec string, transcoder *compose.Transcoder, start time.Time) error {
-	out, err := e.publish(codec)
+// playFrames publishes a transcoder's frames, each when it is due. The first has the stream's time first.
+func playFrames(e *encoder, out *track, transcoder *compose.Transcoder, origin time.Time, first time.Duration) (err error) {
 	for err == nil {
 		data, at, failure := transcoder.ReadFrame()
-		lead := time.Until(start.Add(at))
+		lead := time.Until(origin.Add(first + at))
 		switch {
 		case failure != nil:
 			return failure
@@ -179,7 +232,7 @@ func playFrames(e *encoder, codec string, transcoder *compose.Transcoder, start 
 		case !run.Sleep(e.ctx, lead):
 			return e.ctx.Err()
 		}
-		err = out.write(data, uint32(at.Milliseconds()*int64(out.clockRate/1000)))
+		err = out.write(data, uint32((first+at).Milliseconds()*int64(out.clockRate/1000)))
 	}
 	return err
 }
