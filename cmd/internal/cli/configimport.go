@@ -35,6 +35,7 @@ func (c configImport) Run(env Environment) error {
 		fmt.Fprintln(env.Err, err)
 		return Failed{Code: 1}
 	}
+	result.NoteMissingFiles()
 	for _, note := range result.Notes {
 		fmt.Fprintln(env.Err, env.Edition.RenameCommands(note.Format(c.File)))
 	}

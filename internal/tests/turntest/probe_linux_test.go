@@ -48,6 +48,7 @@ func TestProbeNamesCauses(t *testing.T) {
 		{"--dport 49152:65535 -m length --length 1000:65535", "the path's MTU"},
 		{"--sport 49152:65535", "outbound firewall"},
 		{"--dport 49152:65535", "open the relay's UDP port range"},
+		{"--dport 49152:65535 -m u32 --u32 20&7=1:7", "open the relay's UDP port range"},
 		{"--dport 3478", "a firewall drops UDP port 3478"},
 	} {
 		device := map[string]string{"--sport": " -i inside", "--dport": " -i outside"}[step[0][:7]]

@@ -10,7 +10,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/netip"
+	"os"
 	"slices"
 )
 
@@ -44,6 +46,8 @@ func (n Note) Format(file string) string {
 type Result struct {
 	TOML  string
 	Notes []Note // in the order of their lines
+
+	files []Note // the reason of each is the path of a file that the result needs
 }
 
 // Limits that keep the result, and the report on a file of another format, small.
@@ -79,7 +83,19 @@ func Convert(name string, file []byte) (Result, error) {
 		return Result{}, fmt.Errorf("%s: %w", name, err)
 	}
 	slices.SortStableFunc(s.notes, func(a, b Note) int { return cmp.Compare(a.Line, b.Line) })
-	return Result{TOML: document, Notes: s.notes}, nil
+	return Result{TOML: document, Notes: s.notes, files: s.files}, nil
+}
+
+// NoteMissingFiles adds a note if this machine lacks the certificate or its key.
+func (r *Result) NoteMissingFiles() {
+	for _, n := range r.files {
+		if _, err := os.Stat(n.Reason); errors.Is(err, fs.ErrNotExist) {
+			n.Reason += " does not exist here. coturn then runs without TLS, but this relay does not start: " +
+				`supply the file, or remove the table [tls] and the keys for TLS and DTLS, and set turn.tls_listen = ""`
+			r.Notes = append(r.Notes, n)
+			return
+		}
+	}
 }
 
 // settings is what coturn would run with. Of an option that takes one value, the last line counts.
@@ -96,7 +112,7 @@ type settings struct {
 	users                  []option
 	secrets                []string
 
-	notes []Note
+	notes, files []Note
 }
 
 // note adds a note on the latest line of an option.

@@ -46,6 +46,8 @@ func (s *settings) write() (string, error) {
 			d.set(file[1], s.texts[file[0]])
 			if !path.IsAbs(s.texts[file[0]]) {
 				s.note(file[0], Differs, "a relative path starts at the working directory; make tls.%s absolute", file[1])
+			} else {
+				s.files = append(s.files, Note{Line: s.lines[file[0]], Option: file[0], Kind: Differs, Reason: s.texts[file[0]]})
 			}
 		}
 	}

@@ -45,6 +45,9 @@ type Result struct {
 // The sizes of a full video packet, and of one that fits any MTU. They need no padding on a stream.
 const payloadSize, smallPayloadSize = 1200, 100
 
+// sampledPorts is the number of allocations that must pass, because a firewall may open only a part of the range.
+const sampledPorts = 8
+
 // Run tests a target at each address of its host.
 func Run(cfg Config, t Target) []Result {
 	ctx, cancel := context.WithTimeout(context.Background(), cfg.Timeout)
@@ -58,9 +61,10 @@ func Run(cfg Config, t Target) []Result {
 		p := prober{cfg: &cfg, target: t, server: netip.AddrPortFrom(addr.Unmap(), t.Port), payload: make([]byte, payloadSize)}
 		_, _ = rand.Read(p.payload) // never fails
 		status, detail, err := p.testRelay()
-		if p.lostData && p.relaysSmallPackets() {
-			err = fmt.Errorf("packets of %d bytes pass, but those of %d are lost, as video would be; "+
-				"check the path's MTU, and that firewalls pass fragments", smallPayloadSize, payloadSize)
+		for passed := 1; passed < sampledPorts && status == Passed && err == nil; passed++ {
+			if _, _, failure := p.testRelay(); p.lostData {
+				err = fmt.Errorf("some relayed ports work, but %w", failure)
+			}
 		}
 		switch {
 		case err == nil:
@@ -86,11 +90,11 @@ type prober struct {
 	lostData bool // the relay accepted the requests, but the payload did not arrive
 }
 
-// relaysSmallPackets repeats the test with a small payload.
-func (p *prober) relaysSmallPackets() bool {
-	p.payload, p.lostData = p.payload[:smallPayloadSize], false
-	_, _, err := p.testRelay()
-	return err == nil && !p.lostData
+// relaysSmallPackets repeats the test with a small payload, on the same relayed port.
+func (p *prober) relaysSmallPackets(c *client) bool {
+	small := prober{cfg: p.cfg, target: p.target, server: p.server, payload: p.payload[:smallPayloadSize]}
+	_, _, err := small.testData(c)
+	return err == nil && !small.lostData
 }
 
 // isBehindSameNAT reports whether the client reaches the relay without passing the NAT that has the relayed address.
@@ -122,8 +126,10 @@ func (p *prober) testRelay() (Status, string, error) {
 		return Failed, "", err
 	}
 	defer c.close()
-	if relayed := c.relayed.Addr(); !isPublic(relayed) && isPublic(p.server.Addr()) {
-		return Failed, "", fmt.Errorf("the relay gives out the private address %s; set media.public_addresses", relayed)
+	isPrivate := !isPublic(c.relayed.Addr()) && isPublic(p.server.Addr())
+	if isPrivate && (!p.cfg.Peer.IsValid() || isPublic(p.cfg.Peer.Addr())) {
+		return Failed, "", fmt.Errorf("the relay gives out the private address %s; set media.public_addresses, "+
+			"or pass --peer if it serves only a media server in its own network", c.relayed.Addr())
 	}
 	if p.cfg.Peer.IsValid() {
 		if _, err = c.bindChannel(p.cfg.Peer, nil); errors.Is(err, errForbidden) {
@@ -133,6 +139,18 @@ func (p *prober) testRelay() (Status, string, error) {
 			return Failed, "", err
 		}
 	}
+	if isPrivate {
+		return Warning, fmt.Sprintf("bound a channel to %s; the relayed address %s is private, so it serves only peers in its own network", p.cfg.Peer, c.relayed), nil
+	}
+	status, detail, err := p.testData(c)
+	if p.lostData && p.relaysSmallPackets(c) {
+		err = fmt.Errorf("packets of %d bytes pass, but those of %d are lost, as video would be; "+
+			"check the path's MTU, and that firewalls pass fragments", smallPayloadSize, payloadSize)
+	}
+	return status, detail, err
+}
+
+func (p *prober) testData(c *client) (_ Status, _ string, err error) {
 	obstacle := "this connection is of another address family"
 	if c.mapped.Addr().Is4() == c.relayed.Addr().Is4() {
 		switch err := p.relayToSocket(c); {

@@ -44,6 +44,7 @@ func (p *plan) offerImport(ctx context.Context) ([]byte, error) {
 		return nil, fmt.Errorf("import coturn's configuration: %w\nCorrect the file, or pass %s", err, alternative)
 	}
 	p.report("coturn", "configured in %s", file)
+	result.NoteMissingFiles()
 	for _, note := range result.Notes {
 		if note.Option == "static-auth-secret" && note.Kind == coturn.NotCarriedOver {
 			p.hasShortSecret = true
