@@ -60,7 +60,9 @@ func (e entity) parseAuthor(reversePath string) (m Mailbox) {
 		m = Mailbox{Address: strings.TrimSpace(structure), Name: strings.Trim(quotedOrComment().FindString(field), `()"`)}
 	}
 	if len(e.header.Values("From")) != 1 || !isAddress(m.Address) {
-		if m = (Mailbox{Address: reversePath, Name: strings.TrimSuffix(field, "<>")}); !isAddress(reversePath) {
+		if m = (Mailbox{Address: reversePath, Name: strings.TrimSuffix(field, "<>")}); len(e.header.Values("From")) > 1 || strings.Contains(structure, "@") {
+			m.Address = "UNKNOWN-SENDER" // the envelope must not vouch for an author that is not its sender
+		} else if !isAddress(reversePath) {
 			m.Address = "MAILER-DAEMON" // the customary name of the null reverse path
 		}
 	}
