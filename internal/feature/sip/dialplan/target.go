@@ -200,12 +200,20 @@ func isEmergency(number, region string) bool {
 	return errors.Is(err, ErrEmergency)
 }
 
-// IsExtensionPattern reports whether a text is one or more digits followed by an X for each further one.
-// It needs an X, so that an E.164 prefix without its plus sign is not mistaken for one.
+// IsExtensionPattern reports whether a text is an extension or a star code, whose last digits may be X.
+// Two digits alone are refused, because they are more likely a country code without its plus sign.
 func IsExtensionPattern(pattern string) bool {
 	prefix := strings.TrimRight(pattern, "X")
-	return len(pattern) >= minExtensionDigits && len(pattern) <= maxExtensionDigits && prefix != "" && prefix != pattern &&
-		strings.Trim(prefix, decimalDigits) == ""
+	isPlain := prefix == pattern && !strings.HasPrefix(pattern, "*")
+	return len(pattern) >= minExtensionDigits && len(pattern) <= maxExtensionDigits && prefix != "" &&
+		strings.Trim(strings.TrimPrefix(prefix, "*"), decimalDigits) == "" && (!isPlain || len(pattern) > 2)
+}
+
+// ParseStarCode returns a feature code of a PBX, such as *97.
+func ParseStarCode(input string) (string, bool) {
+	rest, found := strings.CutPrefix(strings.Replace(strings.TrimSpace(input), "＊", "*", 1), "*")
+	digits, international, ok := extractDigits(rest)
+	return "*" + digits, found && ok && !international && len(digits) < maxExtensionDigits
 }
 
 // ParseAddress parses a SIP address, whose scheme may be omitted, and returns it in canonical form. It

@@ -27,7 +27,10 @@ func TestSplitPostDial(t *testing.T) {
 }
 
 func TestExtensionPatterns(t *testing.T) {
-	for pattern, want := range map[string]bool{"2XXX": true, "41X": true, "44": false, "XXXX": false, "2X4X": false, "9XXXXXX": false, "": false} {
+	for pattern, want := range map[string]bool{
+		"2XXX": true, "41X": true, "5000": true, "*97": true, "*9X": true, "*8": true,
+		"44": false, "XXXX": false, "2X4X": false, "9XXXXXX": false, "": false, "*": false, "**1": false, "9*7": false,
+	} {
 		if IsExtensionPattern(pattern) != want {
 			t.Errorf("%q: want %v", pattern, want)
 		}

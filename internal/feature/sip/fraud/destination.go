@@ -53,6 +53,12 @@ func classifyDestination(settings *store.Snapshot, target string) (permit Permit
 
 // routeExtension fails with dialplan.ErrInvalid unless a route has the extension.
 func routeExtension(settings *store.Snapshot, target string) (string, []store.Trunk, error) {
+	if code, ok := dialplan.ParseStarCode(target); ok {
+		_, isEmergency := settings.ParseEmergency(code) // after a privacy prefix
+		if trunks, routed := settings.FindExtensionTrunks(code); routed && !isEmergency {
+			return code, trunks, nil
+		}
+	}
 	extension, err := dialplan.ParseExtension(target, settings.Policy.Region)
 	trunks, routed := settings.FindExtensionTrunks(extension)
 	for _, t := range trunks { // the PBX may be in another country

@@ -266,6 +266,8 @@ func (c *call) watchDialog() {
 			c.end(endingOfDialog(c.dialog.End(), c.pair.awaitTransfer() || c.transferring.Load()))
 		case <-c.dialog.Changed():
 			c.markChanged()
+		case asserted := <-c.dialog.Identities():
+			c.followIdentity(asserted)
 		case key := <-c.dialog.Digits():
 			c.queueKey(key, keys.accept(viaINFO, key, time.Now()))
 		case key := <-c.line.toneKeys:

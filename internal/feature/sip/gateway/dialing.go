@@ -236,7 +236,7 @@ func (d *dialing) newOutsideLeg(target string) *outgoing {
 	out := d.newLeg(callerID{Number: target})
 	own, _ := d.settings.ExtensionOfUser(d.party.user)
 	out.record.User, out.number = cmp.Or(d.party.user, "account:"+d.party.account), own.Number
-	out.ringing, out.search = nil, d.search
+	out.ringing, out.search, out.caller = nil, d.search, d.from
 	return out
 }
 

@@ -50,7 +50,11 @@ func (d *dialing) callEmergency(number string) (endpoint, *dialFailure) {
 			t.MaxCalls = 0
 			_ = g.calls.assignTrunk(out.call, t) // only the limit could refuse it
 			options := out.selectTrunk(t, t.DialPrefix+number)
-			ensureCallerID(&options, t, out.formatCallerID(*out.party.trunk))
+			if public := out.formatCallerID(*out.party.trunk); out.identifyToPBX(&options, t, t.DialPrefix+number) {
+				options.Headers = append(options.Headers, ua.Header{Name: callbackHeader, Value: public})
+			} else {
+				ensureCallerID(&options, t, public)
+			}
 			options.Headers = append(options.Headers, ua.Header{Name: "Priority", Value: "emergency"})
 			if options.Impatient, out.progressTimeout = i < len(attempts)-1, 0; options.Impatient {
 				out.progressTimeout = emergencyProgressTimeout

@@ -122,6 +122,8 @@ func attendSession(c *call, ticket phonelink.Ticket, replacing bool) (end *endin
 			a.handleKey(key, time.Now())
 		case state := <-a.lobby:
 			a.handleLobby(state)
+		case <-c.pair.renamed:
+			c.tasks.Go(a.updateName)
 		case event, open := <-a.client.Events():
 			if !open {
 				<-a.client.Done()

@@ -37,6 +37,7 @@ type outgoing struct {
 
 	timeout  time.Duration // the default is ringTimeout
 	number   string        // replaces the trunk's caller ID
+	caller   callerID      // what a PBX learns of a person who calls
 	withheld bool          // dialNumber asks the carrier to hide the caller ID
 	search   *search       // gets the early media of a person's outside call
 	// progressTimeout, if set, bounds the wait for a response above 100.
@@ -198,6 +199,9 @@ func (out *outgoing) dialNumber(r dialRequest) (dialog *ua.Call, failure *dialFa
 			user = out.settings.DialString(t, permit.Number)
 		}
 		options := out.selectTrunk(t, user)
+		if permit.Extension != "" && !permit.IsCrisisLine && !out.withheld {
+			out.identifyToPBX(&options, t, user)
+		}
 		if out.withheld {
 			withholdCallerID(&options, t, out.formatCallerID(*out.party.trunk), region)
 		}

@@ -26,6 +26,7 @@ type pairing struct {
 	call     *call
 	personal atomic.Bool // the call is such a leg, and has not moved into a meeting
 	changed  chan struct{}
+	renamed  chan struct{}       // a PBX has named another party
 	keys     chan byte           // from the other party
 	next     chan func() *ending // the dialogue that follows converse
 	inbox    relay.Queue
@@ -67,6 +68,7 @@ type processorFunc func(in, out []int16)
 func (f processorFunc) ProcessFrame(in, out []int16) { f(in, out) }
 
 func (p *pairing) initialize(c *call) {
+	p.renamed = make(chan struct{}, 1)
 	p.call, p.changed, p.keys, p.next = c, make(chan struct{}, 1), make(chan byte, queuedKeys), make(chan func() *ending, 1)
 	p.hasReport = make(chan struct{}, 1)
 }

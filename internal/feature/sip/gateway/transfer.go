@@ -5,18 +5,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/feature/sip/dialplan"
 	"github.com/sotto-edge/sotto/internal/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
+	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
 )
 
 const maxTargetBytes = 256
 
 // ErrInvalidTarget means that the target of a transfer is malformed.
-var ErrInvalidTarget = errors.New("gateway: the target must be a sip:, sips: or tel: URI, or a telephone number")
+var ErrInvalidTarget = errors.New("gateway: the target must be a sip:, sips: or tel: URI, a telephone number, or an extension that is routed to the call's trunk")
 
 // Transfer asks the telephone or carrier of an answered call to continue it with another target
 // (RFC 3515), and hangs up once that has succeeded. After a failure the call stays in its meeting.
@@ -57,18 +59,23 @@ func (c *call) formatTarget(target string, peer ua.Peer) (string, error) {
 		return target, nil
 	}
 	settings := c.g.cfg.Store.Snapshot()
+	t := c.party.trunk
 	number, err := dialplan.Parse(target, settings.Policy.Region)
-	if err != nil {
+	trunks, _ := settings.FindExtensionTrunks(target)
+	user := target
+	switch {
+	case err == nil && t == nil:
+		return "tel:" + number.E164, nil
+	case err == nil:
+		user = settings.DialString(*t, number)
+	case errors.Is(err, dialplan.ErrEmergency) || !isTelephoneNumber(target) ||
+		!slices.ContainsFunc(trunks, func(routed store.Trunk) bool { return routed.Name == c.party.trunkName() }):
 		return "", fmt.Errorf("%w: %w", ErrInvalidTarget, err)
 	}
-	t := c.party.trunk
-	if t == nil {
-		return "tel:" + number.E164, nil
-	}
 	if t.Address != "" {
-		return trunkURI(*t, settings.DialString(*t, number)), nil
+		return trunkURI(*t, user), nil
 	}
-	return "sip:" + sipmsg.EscapeUser(settings.DialString(*t, number)) + "@" + peer.Addr.String() + ";transport=" + string(peer.Transport), nil
+	return "sip:" + sipmsg.EscapeUser(user) + "@" + peer.Addr.String() + ";transport=" + string(peer.Transport), nil
 }
 
 func (p party) mayTransfer() bool { return p.account != "" || p.trunk != nil && p.trunk.AllowTransfer }

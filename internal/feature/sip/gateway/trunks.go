@@ -276,7 +276,7 @@ func (t *trunk) hasSameConnection(other *trunk) bool {
 	key := func(t *trunk) []any {
 		return []any{
 			t.Name, t.Address, t.Transport, t.CA, t.Username, t.Password, t.Register, t.KeepaliveSeconds, t.InboundPassword, t.Networks,
-			t.Domain, t.OutboundProxy, t.AuthUsername, t.Headers, t.Rport, t.InboundUsername, t.BackupAddresses,
+			t.Domain, t.OutboundProxy, t.AuthUsername, t.Headers, t.Rport, t.InboundUsername, t.BackupAddresses, t.PBX,
 		}
 	}
 	return reflect.DeepEqual(key(t), key(other))
@@ -309,6 +309,7 @@ func (t *trunk) start(agent *ua.Agent, log *slog.Logger) {
 		h.running.Go(func() {
 			err := agent.Register(ctx, ua.RegisterOptions{
 				Registrar: uri, Path: path, User: t.Username, Line: findContactLine(t.Trunk), Auth: auth, Headers: headers, Report: report,
+				Expires: chooseExpiry(t.Trunk),
 			})
 			if err != nil && ctx.Err() == nil {
 				report(ua.Peer{}, err)
@@ -368,6 +369,9 @@ func (h *trunkHealth) recordPing(log *slog.Logger, up bool, err error) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if up && h.state == trunkDown { // the registrar may have restarted without its bindings
+		h.registration.Refresh()
+	}
 	h.state, h.pingErr = state, text
 }
 

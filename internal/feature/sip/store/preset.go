@@ -27,11 +27,15 @@ func ListPresets() []Preset {
 		Required: keys("address username authUsername password"),
 		Trunk:    Trunk{Register: true, Codecs: keys("G722 PCMU PCMA"), TrunkIdentity: TrunkIdentity{IdentityHeader: IdentityPreferred}},
 	}, {
-		Name: "asterisk", Title: "Asterisk",
-		Source:   "https://docs.asterisk.org/Configuration/Channel-Drivers/SIP/Configuring-res_pjsip/res_pjsip-Configuration-Examples/",
-		Note:     "In pjsip.conf, create an endpoint, an auth and an aor with max_contacts=1, all named as username. Set trust_id_inbound=yes to pass on callerId.",
+		Name: "asterisk", Title: "Asterisk", Tested: true,
+		Source: "https://docs.asterisk.org/Configuration/Channel-Drivers/SIP/Configuring-res_pjsip/res_pjsip-Configuration-Examples/",
+		Note: "In pjsip.conf, create an endpoint, an auth and an aor with max_contacts=1, all named as username. " +
+			"Set trust_id_inbound, send_pai and moh_passthrough to yes. A TLS transport needs method=tlsv1_2.",
 		Required: keys("address username password"),
-		Trunk:    Trunk{Register: true, Codecs: keys("G722 PCMU PCMA"), TrunkIdentity: TrunkIdentity{IdentityHeader: IdentityAsserted}},
+		Trunk: Trunk{
+			Register: true, Codecs: keys("G722 PCMU PCMA"),
+			TrunkIdentity: TrunkIdentity{IdentityHeader: IdentityAsserted}, TrunkBehavior: TrunkBehavior{PBX: true},
+		},
 	}, {
 		Name: "hikari-denwa", Title: "NTT Hikari Denwa",
 		Source:   "https://voip-info.jp/index.php?title=%E3%81%B2%E3%81%8B%E3%82%8A%E9%9B%BB%E8%A9%B1HGW_MAC%E8%AA%8D%E8%A8%BC",

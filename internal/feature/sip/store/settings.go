@@ -61,7 +61,7 @@ type Trunk struct {
 type Route struct {
 	Name      string   `json:"name,omitempty"`
 	Direction string   `json:"direction" enum:"inbound,outbound"`
-	Number    string   `json:"number" doc:"Inbound: the called number, an extension, or * for any. Outbound: an E.164 prefix such as +44, + for any, or a pattern of extensions such as 2XXX."`
+	Number    string   `json:"number" doc:"Inbound: the called number, an extension, or * for any. Outbound: an E.164 prefix such as +44, + for any, or an extension, star code or pattern such as 5000, *97 or 2XXX."`
 	Trunks    []string `json:"trunks,omitempty" doc:"Inbound: the trunks to which the route applies; default all. Outbound: the trunks to try, in order."`
 
 	Meeting  string `json:"meeting,omitempty" doc:"Inbound: room ID or code of the meeting that callers join. A code expires; a room ID does not. Without it they are asked for a code."`

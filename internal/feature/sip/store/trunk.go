@@ -45,6 +45,7 @@ type TrunkIdentity struct {
 // TrunkBehavior adapts the gateway to a carrier's network.
 type TrunkBehavior struct {
 	Video bool `json:"video,omitempty" doc:"Offer and accept video in meetings."`
+	PBX   bool `json:"pbx,omitempty" doc:"The trunk leads to your own PBX. Calls to its extensions and emergency calls carry the caller's extension and name, and its P-Asserted-Identity is followed within a call."`
 
 	Rport    string `json:"rport,omitempty" enum:"standard,force,omit" doc:"standard sends UDP responses to the port in Via unless the request has rport. force always uses the source port. omit is standard without rport in the gateway's requests. Default: the stored value, or standard."`
 	Latching string `json:"latching,omitempty" enum:"off,on" doc:"on sends media to the source of the carrier's RTP instead of the address in its SDP. Default: the stored value, or off."`

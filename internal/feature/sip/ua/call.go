@@ -25,6 +25,7 @@ type Call struct {
 	unacknowledged unacknowledgedResponse // owned by run
 	peerHungUp     bool                   // owned by run
 	digits         chan byte
+	identities     chan Identity // holds the latest
 	fastUpdates    chan struct{}
 	established    atomic.Bool
 	reached        chan struct{}
@@ -59,7 +60,7 @@ func newCall(a *Agent, state DialogState, auth Credentials) *Call {
 	c.markReached = sync.OnceFunc(func() { close(c.reached) })
 	c.offers = offerAnswer{call: c, idle: make(chan struct{}, 1)}
 	c.offers.idle <- struct{}{}
-	c.PeerInfo.dialog = &c.dialog
+	c.PeerInfo.dialog, c.identities = &c.dialog, make(chan Identity, 1)
 	c.timer.call, c.fastUpdates = c, make(chan struct{}, 1)
 	c.transfers = transfers{call: c, referrals: make(chan *Referral, 1)}
 	return c
@@ -296,6 +297,7 @@ func (c *Call) handleRequest(tx *serverTx) {
 	case c.ctx.Err() != nil:
 		respondAfterEnd(tx)
 	case method == "INVITE" || method == "UPDATE":
+		c.noteIdentity(tx.req)
 		c.offers.handleRefresh(tx)
 	case method == "INFO":
 		c.handleInfo(tx)

@@ -16,7 +16,7 @@ function toValues(trunk: Trunk) {
   return {
     name: '', address: '', transport: 'udp' as const, srtp: '' as const, username: '', authUsername: '', password: '', register: false,
     inboundUsername: '', inboundPassword: '', allowMd5: false, clientName: '', callerId: '', numberFormat: 'e164' as const, region: '', maxCalls: 0, disabled: false,
-    domain: '', outboundProxy: '', fromUser: '', fromDomain: '', identityHeader: '' as const, userPhone: false, allowTransfer: false, video: false,
+    domain: '', outboundProxy: '', fromUser: '', fromDomain: '', identityHeader: '' as const, userPhone: false, allowTransfer: false, video: false, pbx: false,
     rport: '' as const, latching: '' as const, dtmf: '' as const, keepaliveSeconds: 30,
     ...trunk,
     networks: trunk.networks?.join(', ') ?? '', mediaNetworks: trunk.mediaNetworks?.join(', ') ?? '', codecs: trunk.codecs?.join(', ') ?? '',
@@ -77,6 +77,7 @@ function AdvancedFields({ form, needsFromDomain }: { form: FormState<Values>; ne
         <TextArea monospace rows={2} label={more('headers')} help={more('headersHelp')} {...form.bind('headers')} />
         <Checkbox label={more('userPhone')} {...form.bind('userPhone')} />
         <Checkbox label={more('allowTransfer')} {...form.bind('allowTransfer')} />
+        <Checkbox label={more('pbx')} {...form.bind('pbx')} />
         <Checkbox label={more('video')} {...form.bind('video')} />
       </div>
     </details>

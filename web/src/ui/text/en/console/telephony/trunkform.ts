@@ -5,7 +5,7 @@ export default {
   untested: 'Untested against the real service',
   source: 'Source of these settings',
   'note.3cx': 'The gateway registers as an extension. Enter its number as the user name, and its Authentication ID as the digest user name.',
-  'note.asterisk': 'In pjsip.conf, create an endpoint, an auth and an aor with max_contacts=1, all named as the user. Set trust_id_inbound=yes to pass on the caller ID.',
+  'note.asterisk': 'In pjsip.conf, create an endpoint, an auth and an aor with max_contacts=1, all named as the user. Set trust_id_inbound, send_pai and moh_passthrough to yes. A TLS transport needs method=tlsv1_2.',
   'note.hikari-denwa': 'Enter the address of the home gateway on the same LAN, an extension such as 7 as the user name, and its user ID such as 0007 as the digest user name.',
   'note.sipgate': 'The user name is the trunk’s SIP ID, such as 1234567t0.',
   'note.teams': 'Pair the gateway’s host name as an SBC without media bypass, and set the From domain and sip.contact_host to it. It needs an RSA certificate from a public CA. Microsoft supports only certified SBCs, and Sotto is not one.',
@@ -43,6 +43,7 @@ export default {
   headers: 'Extra headers',
   headersHelp: 'One “Name: value” on each line. A saved value is shown as ***; leave that to keep it.',
   userPhone: 'Add user=phone to telephone numbers',
+  pbx: 'This is our PBX: send the caller’s extension and name',
   video: 'Allow video in meetings',
   allowTransfer: 'Accept transfers (REFER)',
 };

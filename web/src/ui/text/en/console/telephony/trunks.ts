@@ -54,7 +54,7 @@ export default {
   'direction.outbound': 'Outbound',
   number: 'Number or prefix',
   'numberHelp.inbound': 'The called number, an extension, or * for any.',
-  'numberHelp.outbound': 'An E.164 prefix such as +44, + for any, or a pattern of extensions such as 2XXX.',
+  'numberHelp.outbound': 'An E.164 prefix such as +44, + for any, or an extension, star code or pattern such as 5000, *97 or 2XXX.',
   'trunksHelp.inbound': 'Separated by commas. If empty, the route applies to all trunks.',
   'trunksHelp.outbound': 'In the order in which to try them, separated by commas.',
   label: 'Label',

@@ -7,7 +7,7 @@ export default {
   untested: '実際のサービスでは動作を確認していません',
   source: '設定の出典',
   'note.3cx': 'ゲートウェイを内線として登録します。ユーザー名に内線番号、認証 ID に内線の Authentication ID を入力してください。',
-  'note.asterisk': 'pjsip.conf に、ユーザー名と同じ名前の endpoint、auth、aor（max_contacts=1）を作成してください。発信者番号を引き継ぐには trust_id_inbound=yes を設定します。',
+  'note.asterisk': 'pjsip.conf に、ユーザー名と同じ名前の endpoint、auth、aor（max_contacts=1）を作成してください。trust_id_inbound、send_pai、moh_passthrough は yes にします。TLS を使う場合は method=tlsv1_2 も必要です。',
   'note.hikari-denwa': '同じ LAN にあるホームゲートウェイのアドレスを入力します。ユーザー名は内線番号（例: 7）、認証 ID はそのユーザ ID（例: 0007）です。',
   'note.sipgate': 'ユーザー名にはトランクの SIP ID（例: 1234567t0）を入力してください。',
   'note.teams': 'ゲートウェイのホスト名をメディアバイパスなしの SBC として登録し、From のドメインと sip.contact_host にも同じ名前を設定してください。パブリック認証局の RSA 証明書が必要です。Sotto は認定 SBC ではないため、Microsoft のサポート対象外です。',
@@ -45,6 +45,7 @@ export default {
   headers: '追加ヘッダー',
   headersHelp: '「名前: 値」を 1 行に 1 つ入力します。保存済みの値は *** と表示され、そのままにすると変更されません。',
   userPhone: '電話番号に user=phone を付ける',
+  pbx: '自社の PBX として、発信者の内線番号と名前を通知する',
   video: '会議で映像を使用する',
   allowTransfer: '転送（REFER）を受け付ける',
 } satisfies typeof english;

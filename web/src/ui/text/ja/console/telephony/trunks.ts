@@ -56,7 +56,7 @@ export default {
   'direction.outbound': '発信',
   number: '電話番号 / プレフィックス',
   'numberHelp.inbound': '着信番号または内線番号。* はすべての番号に一致します。',
-  'numberHelp.outbound': '+81 などの E.164 プレフィックス、または 2XXX などの内線番号のパターン。+ はすべての番号に一致します。',
+  'numberHelp.outbound': '+81 などの E.164 プレフィックス、または 5000、*97、2XXX などの内線番号、特番、パターン。+ はすべての番号に一致します。',
   'trunksHelp.inbound': 'カンマ区切りで入力します。空欄の場合はすべてのトランクに適用されます。',
   'trunksHelp.outbound': '試行する順に、カンマ区切りで入力します。',
   label: 'ラベル',

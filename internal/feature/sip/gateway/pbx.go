@@ -1,0 +1,73 @@
+package gateway
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
+	"github.com/sotto-edge/sotto/internal/feature/sip/store"
+	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
+)
+
+// callbackHeader gives a PBX the public number of an emergency caller, for the call to its carrier.
+const callbackHeader = "Sotto-Callback"
+
+// chooseExpiry returns the lifetime of a trunk's registration, or 0 for the default. A PBX gets a short one,
+// because it may lose its bindings in a restart that falls between two keepalives.
+func chooseExpiry(t store.Trunk) time.Duration {
+	if t.PBX {
+		return time.Minute
+	}
+	return 0
+}
+
+// identifyToPBX replaces the public caller ID by the caller's extension and name if the trunk leads to a
+// PBX. It reports whether it has.
+func (out *outgoing) identifyToPBX(options *ua.DialOptions, t store.Trunk, user string) bool {
+	caller := out.caller
+	if !t.PBX || caller.Number == "" {
+		return false
+	}
+	*options = out.g.trunks.newDialOptions(t, user, caller.Number)
+	ensureCallerID(options, t, caller.Number)
+	options.From.Name = caller.Name
+	for i, h := range options.Headers {
+		if caller.Name != "" && strings.HasPrefix(h.Value, formatIdentity(t, caller.Number)) {
+			options.Headers[i].Value = sipmsg.Quote(caller.Name) + " " + h.Value
+		}
+	}
+	return true
+}
+
+// followIdentity names the party that a PBX has connected to the call, as after a transfer (RFC 4916).
+func (c *call) followIdentity(asserted ua.Identity) {
+	t := c.party.trunk
+	if t == nil || !t.PBX {
+		return
+	}
+	var id callerID
+	if !isAnonymous(asserted.User) {
+		number := c.g.cfg.Store.Snapshot().Normalize(t.Name, asserted.User)
+		id = callerID{Number: fmt.Sprintf("%.64s", number), Name: fmt.Sprintf("%.64s", asserted.Name)}
+	}
+	if id.Number == c.pair.describeParty().ID.Number {
+		return
+	}
+	c.pair.reported.Store(&partyReport{ID: id, Name: displayName(id.Number, c.party.language)})
+	c.markChanged()
+	signal(c.pair.renamed)
+	if partner := c.pair.partner.Load(); partner != nil {
+		signal(partner.pair.changed)
+	}
+}
+
+// updateName shows the call's present party in the participant list.
+func (a *attendance) updateName() {
+	ctx, cancel := context.WithTimeout(a.ctx, joinTimeout)
+	defer cancel()
+	if err := a.client.Rename(ctx, a.pair.describeParty().Name); err != nil && ctx.Err() == nil {
+		a.log.Warn("sip: the caller's new name was refused", "error", err)
+	}
+}
