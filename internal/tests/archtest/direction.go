@@ -42,7 +42,7 @@ var messagingFormats = []string{"internal/feature/messaging/wire", "internal/fea
 
 // frontends are the subpackages that may import the root package of their domain, because they
 // adapt the outside world to it.
-var frontends = map[string]bool{"signaling/ws": true, "signaling/whip": true, "signaling/auth": true}
+var frontends = map[string]bool{"signaling/ws": true, "signaling/whip": true, "signaling/auth": true, "client/pcm": true}
 
 // browserStack is for clients and tests only: the server does not use a PeerConnection.
 const browserStack = "github.com/pion/webrtc/"
@@ -133,7 +133,8 @@ func findBrokenRule(f *File, from, to component, target string) string {
 	case f.Path == "sfu/example_test.go" && target == "signaling/sdp": // it is an application, and its clients need SDP
 		return ""
 	case to.layer == feature:
-		return unless(f.Dir == "client/messaging" && slices.Contains(messagingFormats, target), "a domain may not import a feature")
+		return unless(f.Dir == "client/messaging" && slices.Contains(messagingFormats, target) || f.Dir == "client/pcm" && target == "internal/feature/sip/codec",
+			"a domain may not import a feature")
 	}
 	return unless(slices.Contains(domains[from.name], to.name) || to.name == "client" && f.Test, "no such edge between domains")
 }
