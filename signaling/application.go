@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/internal/lobby"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -45,6 +46,9 @@ func (t *Tokens) verifyApplication(text, room string) (Principal, error) {
 }
 
 func normalizeClaims(c *apptoken.Claims) (refusal *wire.Error) {
+	if err := c.Validate(); err != nil {
+		return refuse(wire.BadRequest, err.Error(), "")
+	}
 	if c.Role = cmp.Or(c.Role, wire.RoleParticipant); c.Name != "" {
 		c.Name, refusal = properName(c.Name)
 	}
@@ -111,7 +115,7 @@ func (s *Service) issueApplicationToken(ctx context.Context, bearer, room string
 	if err != nil {
 		return wire.TokenReply{}, s.public(err, "look up the room")
 	}
-	claims := apptoken.Claims{Room: own, Subject: q.Subject, Name: q.Name, Role: q.Role, Metadata: q.Metadata, Permissions: q.Permissions}
+	claims := apptoken.NewClaims(own, q)
 	if refusal := normalizeClaims(&claims); refusal != nil {
 		return wire.TokenReply{}, refusal
 	}
@@ -144,8 +148,27 @@ func (a *roomAdmission) admitApplication(ctx context.Context, p *Principal) *wir
 	return refusal
 }
 
+// getLibraryOwner returns whose recordings the principal makes.
+func (p Principal) getLibraryOwner() string {
+	if p.application != nil {
+		return apptoken.FormatOwner(p.application.Application)
+	}
+	return p.Account
+}
+
+// excludes reports whether a join ends an earlier session: of an encoder with the same stream key, or of a
+// subject that may have only one.
+func (p Principal) excludes(earlier Principal) bool {
+	if key := p.findStreamKey(); key != "" { // a connector that rejoins may be carrying the stale connection itself
+		return !p.rejoined && earlier.findStreamKey() == key
+	}
+	return p.application != nil && p.application.IsSingle && earlier.getSubject() == p.getSubject()
+}
+
 // applicationFields follow guardFields, which have the room's application.
 var applicationFields = []checkpointField{
 	declareSessionField("application/", asApplicationSession, func(s *Session) **apptoken.Session { return &s.principal.application }).
 		limitTo(func(r *room) bool { return r.admission.guard.origin.application != "" }),
+	declareField("knock.subject/", omitZero(asText[string]()), visitKnocks, func(e *lobby.Entry) *string { return &e.Subject }),
+	declareField("knock.metadata/", omitZero(asText[string]()), visitKnocks, func(e *lobby.Entry) *string { return &e.Metadata }),
 }

@@ -100,7 +100,8 @@ func (a Application) withMeeting(ctx context.Context, roomID string, always bool
 	return nil
 }
 
-// ListParticipants returns the participants of the room's meeting, including those in breakouts.
+// ListParticipants returns the participants of the room's meeting, including those in breakouts, and
+// the clients in its lobby.
 func (a Application) ListParticipants(ctx context.Context, roomID string) (wire.ParticipantList, error) {
 	list := wire.ParticipantList{Participants: []wire.Participant{}}
 	_, r, err := a.findMeeting(ctx, roomID)
@@ -108,6 +109,9 @@ func (a Application) ListParticipants(ctx context.Context, roomID string) (wire.
 		for _, p := range r.info().Participants {
 			list.Participants = append(list.Participants, p.Participant)
 		}
+		r.mu.Lock()
+		list.Waiting = r.lobby.queue.Knockers()
+		r.mu.Unlock()
 	}
 	return list, err
 }

@@ -91,10 +91,13 @@ func mergePolicy(current, requested wire.Door) wire.Door {
 	return requested
 }
 
-// newLobbyPolicy returns the admission policy of a room that is created with a lobby.
-func newLobbyPolicy(q wire.MeetingRequest) (d Door) {
-	if d.Lobby = true; q.AdmitColleagues {
+// newDoor returns the admission policy of a new room.
+func newDoor(q wire.MeetingRequest) (d Door) {
+	if d.Lobby = q.Lobby || q.Space != ""; d.Lobby && q.AdmitColleagues {
 		d.Colleagues = wire.ColleaguesAdmit
+	}
+	if q.HideHistory {
+		d.History = wire.HistoryHidden
 	}
 	return d
 }

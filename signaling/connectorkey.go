@@ -34,7 +34,7 @@ func deliverFileKey(ctx context.Context, sess *Session, q *wire.RecordKey) (wire
 	if err != nil {
 		return nil, refuse(wire.BadRequest, "field sealed: want base64url", "")
 	}
-	d := &fileKeyDelivery{recording: q.Recording, account: sess.currentPrincipal().Account, sealed: sealed, result: make(chan *wire.Error, 1)}
+	d := &fileKeyDelivery{recording: q.Recording, account: sess.currentPrincipal().getLibraryOwner(), sealed: sealed, result: make(chan *wire.Error, 1)}
 	r := sess.room
 	r.mu.Lock()
 	c := r.encryption.connector

@@ -46,7 +46,7 @@ var checkpointFields = map[string]string{
 	"credential.Meeting":             "Epoch Durable Locked |",
 	"signaling.roomGuard":            "origin allowed approvals | room loaded restored organization",
 	"signaling.roomOrigin":           "guarded organization application |",
-	"apptoken.Session":               "Application TokenID Subject Permissions IssuedAtMs |",
+	"apptoken.Session":               "Application TokenID Subject Permissions IssuedAtMs IsSingle |",
 	"wire.Permissions":               "Publish Subscribe Chat ReadChat Data |",
 	"wire.Guard":                     "Publishers Viewers |",
 	"signaling.roomLobby":            "queue decisions | room links timer",
@@ -96,7 +96,7 @@ var checkpointFields = map[string]string{
 	"wire.Track":          "ID Source Kind Codec Muted Simulcast Live Encrypted |",
 	"wire.RecordingState": "Active Since By Ended |",
 	"wire.Door":           "Lobby Locked Colleagues History Space |",
-	"wire.Knocker":        "Knock Name Since Telephone Unencrypted Connector Domain Colleague | Authenticated", // derived from Knock
+	"wire.Knocker":        "Knock Name Since Telephone Unencrypted Connector Domain Colleague Subject Metadata | Authenticated", // derived from Knock
 	"wire.ChatLine":       "ID From Name Text At Edited Everywhere Sealed Archivable User |",
 	"wire.Breakout":       "ID Name | Members", // never stored
 	"wire.FallbackCause":  "Kind Name |",

@@ -56,6 +56,8 @@ const (
 	MeetingOpened // the room was created; Why is OpenedByAccount, OpenedByToken or OpenedHere
 	Moderated     // a host acted on participants or on the admission policy; Why is the wire.Action, admit, refuse, door or end
 	EntryRefused  // a client's token was refused; Why is the wire.Code
+
+	ParticipantWaiting // a client has entered the lobby; Who.ID is the knock
 )
 
 // What authorized the creation of a meeting.

@@ -50,7 +50,7 @@ func (s *Service) knock(ctx context.Context, l *Link, reqID int64, q *wire.Knock
 		name = p.Name
 	}
 	p.telephone = telephone{is: p.telephone.is} // a telephone that knocks has used up its dial-out
-	k := wire.Knocker{Knock: id.New("k_"), Name: name, Since: time.Now().UnixMilli(), Telephone: p.telephone.is}
+	k := wire.Knocker{Knock: id.New("k_"), Name: name, Since: time.Now().UnixMilli(), Telephone: p.telephone.is, Subject: p.getSubject(), Metadata: p.Metadata}
 	if p.isIngest() {
 		markIngest(&k)
 	} else if p.isAuthenticatedTelephone() {
@@ -104,6 +104,9 @@ func (lb *roomLobby) enqueue(l *Link, reqID int64, k wire.Knocker, p Principal) 
 	l.reply(reqID, confirmKnock(e, secret))
 	lb.sendEvent(l, e.LastSeq, &wire.Lobby{State: wire.LobbyWaiting, Hosted: e.Hosted})
 	r.sendToHosts(&wire.Knocked{Knocker: k})
+	r.noteLife(LifeEvent{Type: ParticipantWaiting, Room: r.id, Who: Person{
+		ID: k.Knock, Name: k.Name, Account: p.Account, Role: p.Role, Domain: p.Domain, Metadata: k.Metadata, Subject: k.Subject,
+	}})
 	return nil
 }
 

@@ -455,8 +455,8 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	if err != nil {
 		return wire.Meeting{}, s.public(err, "create a room")
 	}
-	if (q.Lobby || q.Space != "") && !q.Personal { // a personal room keeps its admission policy
-		if err := s.cfg.Directory.SetDoor(ctx, room, newLobbyPolicy(q)); err != nil {
+	if (q.Lobby || q.Space != "" || q.HideHistory) && !q.Personal { // a personal room keeps its admission policy
+		if err := s.cfg.Directory.SetDoor(ctx, room, newDoor(q)); err != nil {
 			return wire.Meeting{}, s.public(err, "create a room")
 		}
 	}
@@ -491,7 +491,7 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 	if refusal := s.cfg.checkApplication(ctx, proper, ""); refusal != nil {
 		return wire.TokenReply{}, refusal
 	}
-	if r.Subject != "" || r.Permissions != nil || r.LifetimeSeconds != 0 {
+	if r.Subject != "" || r.Permissions != nil || r.LifetimeSeconds != 0 || r.SingleSession {
 		return wire.TokenReply{}, refuse(wire.Unauthorized, "only an application may set a subject, permissions or a lifetime", "create the room and the token with an API key")
 	}
 	p := Principal{Room: proper, Role: wire.RoleParticipant}

@@ -202,7 +202,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	s.joined(l)
 	room.admission.merge.noteCut()
 	room.breakouts.restoreAssignment(ctx, sess)
-	replaceEncoders(sess)
+	replaceExcluded(sess)
 	s.counters.joins.Add(1)
 	s.log.Info("signaling: participant joined", slog.String("room", room.id), slog.String("participant", string(sess.participant)),
 		slog.String("role", string(p.Role)), slog.String("token", p.ID), slog.String("client", r.Client), slog.String("remote", l.remote))

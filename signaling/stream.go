@@ -237,7 +237,7 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 		return nil, nil, room.refuseEntry(sess)
 	}
 	room.admission.merge.noteCut()
-	replaceEncoders(sess)
+	replaceExcluded(sess)
 	s.counters.ingests.Add(1)
 	s.log.Info("signaling: stream started", slog.String("room", room.id), slog.String("participant", string(sess.participant)),
 		slog.String("token", p.ID), slog.String("client", r.Client), slog.String("remote", r.Remote))

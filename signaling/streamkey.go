@@ -25,23 +25,20 @@ func (c *Config) verifyPublisher(ctx context.Context, bearer, room string) (p Pr
 // findStreamKey returns the grant ID of an encoder's stream key, or "".
 func (p Principal) findStreamKey() string { return streamkey.FindGrantID(p.credential) }
 
-// replaceEncoders ends the sessions that joined earlier with the same stream key, over either protocol.
-// An encoder that has crashed or lost its network leaves one behind. It takes the room's lock.
-func replaceEncoders(sess *Session) {
+// replaceExcluded ends the earlier sessions that a new one excludes, over any protocol. An encoder that has
+// crashed or lost its network leaves one behind. It takes the room's lock.
+func replaceExcluded(sess *Session) {
 	r := sess.room
 	var replaced []*Session
 	r.mu.Lock()
-	// A connector that rejoins may be carrying the stale connection itself.
-	if key := sess.principal.findStreamKey(); key != "" && !sess.principal.rejoined {
-		for _, earlier := range r.seated[:max(slices.Index(r.seated, sess), 0)] {
-			if earlier.principal.findStreamKey() == key {
-				replaced = append(replaced, earlier)
-			}
+	for _, earlier := range r.seated[:max(slices.Index(r.seated, sess), 0)] {
+		if sess.principal.excludes(earlier.principal) {
+			replaced = append(replaced, earlier)
 		}
 	}
 	r.mu.Unlock()
 	for _, earlier := range replaced {
-		r.log.Info("signaling: encoder replaced by another with its stream key", slog.String("room", r.id), slog.String("participant", string(earlier.participant)))
+		r.log.Info("signaling: session replaced by another with its stream key or subject", slog.String("room", r.id), slog.String("participant", string(earlier.participant)))
 		earlier.end(ending{reason: wire.LeftLeave, code: wire.CloseTakenOver, text: "replaced by another session"})
 	}
 }

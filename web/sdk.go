@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-//go:embed sdk/package.json sdk/README.md sdk/example/*.html sdk/example/*.*js sdk/example/*.tsx
+//go:embed sdk/package.json sdk/README.md sdk/react.d.ts sdk/example/*.html sdk/example/*.*js sdk/example/*.tsx
 var sdkSources embed.FS
 
 // PackSDK returns the npm package @sotto-edge/sdk as a reproducible tarball.

@@ -1,5 +1,5 @@
 // Package backend is the server side of an application: with an API key it creates and manages rooms,
-// signs join tokens and registers a webhook. It imports no WebRTC stack.
+// signs join tokens, registers a webhook and downloads recordings. It imports no WebRTC stack.
 //
 // Start with [Application]. A refusal by the server is a *wire.Error, and a room of another owner
 // gets wire.NotFound, as one that does not exist.
@@ -60,7 +60,10 @@ func (a Application) SignToken(room string, q wire.TokenRequest) (string, error)
 	if refusal := wire.DecodeBody(text, new(wire.TokenRequest)); refusal != nil {
 		return "", fmt.Errorf("client: sign token: %w", refusal)
 	}
-	claims := apptoken.Claims{Room: room, Subject: q.Subject, Name: q.Name, Role: q.Role, Metadata: q.Metadata, Permissions: q.Permissions}
+	claims := apptoken.NewClaims(room, q)
+	if err := claims.Validate(); err != nil {
+		return "", fmt.Errorf("client: sign token: %w", err)
+	}
 	token, err := key.Sign(secret, claims, rand.Text(), time.Now(), time.Now().Add(time.Duration(cmp.Or(q.LifetimeSeconds, 300))*time.Second))
 	if err != nil {
 		return "", fmt.Errorf("client: sign token: %w", err)
@@ -77,11 +80,18 @@ func (a Application) parseKey() (key apptoken.Key, secret string, err error) {
 	return key, secret, nil
 }
 
-func (a Application) callAPI(ctx context.Context, method, path string, body, out any) error {
+// withClient calls f with a client for the server, the URL of a path of its API, and the bearer token.
+func (a Application) withClient(path string, f func(client *http.Client, target, bearer string) error) error {
 	if _, _, err := a.parseKey(); err != nil { // another bearer token would create a room that admits guests
 		return err
 	}
 	transport := &http.Transport{TLSClientConfig: a.TLS, DialContext: dial.New().Dial}
 	defer transport.CloseIdleConnections()
-	return rest.Call(ctx, &http.Client{Transport: transport}, method, strings.TrimSuffix(a.URL, "/")+"/api/v1"+path, strings.TrimSpace(a.Key), body, out)
+	return f(&http.Client{Transport: transport}, strings.TrimSuffix(a.URL, "/")+"/api/v1"+path, strings.TrimSpace(a.Key))
+}
+
+func (a Application) callAPI(ctx context.Context, method, path string, body, out any) error {
+	return a.withClient(path, func(client *http.Client, target, bearer string) error {
+		return rest.Call(ctx, client, method, target, bearer, body, out)
+	})
 }

@@ -27,6 +27,13 @@ func (a Application) ListParticipants(ctx context.Context, room string) ([]wire.
 	return list.Participants, err
 }
 
+// ListWaiting returns the clients in a room's lobby, longest waiting first.
+func (a Application) ListWaiting(ctx context.Context, room string) ([]wire.Knocker, error) {
+	var list wire.ParticipantList
+	err := a.callRoom(ctx, http.MethodGet, "/meetings/%s/participants", room, nil, &list)
+	return list.Waiting, err
+}
+
 // MuteParticipant mutes a participant or a subject, and returns the participants that it found. They can
 // unmute themselves.
 func (a Application) MuteParticipant(ctx context.Context, room string, q wire.MuteRequest) ([]wire.Participant, error) {

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/cmd/internal/cli"
@@ -38,6 +39,17 @@ type commands struct {
 	Kube    kubeCommand            `cmd:"" help:"Steps of the Helm chart's pods."`
 	Migrate migrateCommand         `cmd:"" help:"Move the database of a stopped server from SQLite to the PostgreSQL database in its configuration."`
 	Version cli.VersionCommand     `cmd:"" help:"Print the version and the revision. The same as --version."`
+	SDK     sdkCommand             `cmd:"" name:"sdk" hidden:""`
+}
+
+// sdkCommand answers a developer who follows the guide with the wrong program.
+type sdkCommand struct {
+	File string `arg:"" optional:""`
+}
+
+// Run implements the command.
+func (sdkCommand) Run() error {
+	return errors.New("the SDK's package comes with sotto, not sotto-edge: run `sotto sdk FILE`, or take sotto_VERSION_sdk.tgz from the release")
 }
 
 type kubeCommand struct {

@@ -4,6 +4,8 @@ package wire
 // and remove list the participants that the request selected.
 type ParticipantList struct {
 	Participants []Participant `json:"participants"`
+	// The clients in the lobby, longest waiting first. Only the response to GET has them.
+	Waiting []Knocker `json:"waiting,omitempty"`
 }
 
 // MuteRequest is the body of POST /api/v1/meetings/{room}/mute. It needs a participant or a subject.
@@ -44,4 +46,18 @@ type Webhook struct {
 	Disabled bool `json:"disabled,omitempty"`
 	// Why the last delivery failed; omitted after a success.
 	LastError string `json:"lastError,omitempty"`
+}
+
+// RecordingVideo is the response to GET /api/v1/application/recordings/{id}.
+type RecordingVideo struct {
+	// One of recording, preparing, ready and failed.
+	State string `json:"state"`
+	// Why it has failed, or is not being prepared yet.
+	Reason string `json:"reason,omitempty"`
+	// What the video lacks.
+	Notes []string `json:"notes,omitempty"`
+	// Length of the video in milliseconds.
+	DurationMs int64 `json:"durationMs"`
+	// Size of the encrypted video.
+	Bytes int64 `json:"bytes"`
 }

@@ -26,6 +26,8 @@ type MeetingRequest struct {
 	Space string `json:"space,omitempty" limit:"64 bytes"`
 	// Omit the new room from the account's list of rooms, because its link is never shared.
 	Unlisted bool `json:"unlisted,omitempty"`
+	// Start with the history hidden: those who join get no earlier chat or polls.
+	HideHistory bool `json:"hideHistory,omitempty"`
 }
 
 // Meeting is the response to POST /api/v1/meetings.
@@ -61,6 +63,8 @@ type TokenRequest struct {
 	Permissions *Permissions `json:"permissions,omitempty"`
 	// Lifetime of the token: 300 by default, and 86400 at most. Requires an API key.
 	LifetimeSeconds int `json:"lifetimeSeconds,omitempty"`
+	// A join with the token ends the subject's other sessions in the room. Requires a subject.
+	SingleSession bool `json:"singleSession,omitempty"`
 }
 
 // TokenReply is the response to POST /api/v1/meetings/{room}/token.

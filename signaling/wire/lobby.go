@@ -132,6 +132,10 @@ type Knocker struct {
 	Domain string `json:"domain,omitempty"`
 	// Whether the client is a signed-in user of the room's organization. A bot is not.
 	Colleague bool `json:"colleague,omitempty"`
+	// The user's ID in the application that signed the token.
+	Subject string `json:"subject,omitempty"`
+	// Application-defined text from the token.
+	Metadata string `json:"metadata,omitempty"`
 }
 
 // Knocked notifies the hosts that a client has entered the lobby.

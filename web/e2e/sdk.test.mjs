@@ -1,4 +1,4 @@
-// Row BT10: the SDK's example pages, in Vite's development server at another origin, meet the web client.
+// Row BT10: pages that use the SDK, in Vite's development server at another origin, meet the web client.
 import assert from 'node:assert/strict'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'

@@ -102,7 +102,7 @@ const awaitMessage = (topic, text, receiver, sender, lossy = false) => until(`${
 
 test('the package type-checks under nodenext, and loads in Node.js', options, async () => {
   await runNode('node_modules/typescript/bin/tsc', '--noEmit', '--strict', '--module', 'nodenext', '--skipLibCheck', 'false', '--lib', 'es2023',
-    '--types', 'node', '--jsx', 'react-jsx', '--checkJs', 'react.tsx', 'tiles.js', 'bot.mjs', 'backend.js')
+    '--types', 'node', '--jsx', 'react-jsx', '--checkJs', 'react.tsx', 'tiles.js', 'clinic/bot.mjs', 'backend.js')
   const { stdout } = await runNode('--input-type=module', '-e', 'import { join } from "@sotto-edge/sdk"; console.log(typeof join)')
   assert.equal(stdout, 'function\n')
 })
@@ -300,7 +300,7 @@ test('the example bot answers from Node.js, and a closed client lets it exit', o
   const alice = await Device.open(browser, server, 'Alice Moreau')
   await alice.claim(server)
   const { stdout: id } = await runCtl('bots', 'create', 'Echo', '--owner', alice.email, '--key-file', 'bot.pem')
-  await project.start('connected', process.execPath, '--experimental-websocket', 'bot.mjs', id.trim(), 'bot.pem')
+  await project.start('connected', process.execPath, '--experimental-websocket', 'clinic/bot.mjs', id.trim(), 'bot.pem')
   await alice.page.goto(`${server.url}/messages`)
   await alice.createGroup('Release', ['Echo'])
   await alice.composer().pressSequentially('@Ec')

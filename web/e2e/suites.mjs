@@ -89,6 +89,7 @@ export const suites = {
     'spaceretention.test.mjs',
     'searchterms.test.mjs',
     'sdkpackage.test.mjs',
+    'clinic.test.mjs',
   ],
   media: ['networks.test.mjs', 'layers.test.mjs', 'connector.test.mjs', 'data.test.mjs'],
   messaging: ['messaging.test.mjs', 'conversation.test.mjs', 'history.test.mjs', 'files.test.mjs', 'previews.test.mjs', 'federation.test.mjs', 'expiry.test.mjs', 'bots.test.mjs', 'search.test.mjs', 'push.test.mjs'],

@@ -75,6 +75,8 @@ func (d activityLog) Witness(e signaling.LifeEvent) {
 		out.Actor, out.Object = actorID(e.By), e.By.ID
 	case signaling.Moderated:
 		out.Event, out.Actor, out.Object = "participant.moderated", actorID(e.By), e.Who.ID
+	case signaling.ParticipantWaiting: // anyone with a link could fill the log
+		return
 	case signaling.EntryRefused:
 		refusals.Record(d.Log, "join", e.Why, e.From)
 		return

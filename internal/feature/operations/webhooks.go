@@ -86,7 +86,7 @@ type webhookListener struct {
 // eventNames are the event types of webhooks and of the activity log.
 var eventNames = map[signaling.LifeEventType]string{
 	signaling.MeetingStarted: "meeting.started", signaling.MeetingEnded: "meeting.ended",
-	signaling.ParticipantJoined: "participant.joined", signaling.ParticipantLeft: "participant.left",
+	signaling.ParticipantJoined: "participant.joined", signaling.ParticipantLeft: "participant.left", signaling.ParticipantWaiting: "participant.waiting",
 	signaling.RecordingStarted: "recording.started", signaling.RecordingEnded: "recording.ended",
 }
 

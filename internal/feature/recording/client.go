@@ -236,11 +236,17 @@ func (s *session) SetFileKey(ctx context.Context, recording, account string, sea
 	err = s.client.Catalog().AddConnectorKey(ctx, recording, s.assignment.Room, account, s.endpoint.key, r.FileKey)
 	if errors.Is(err, admin.ErrNotFound) {
 		return &wire.Error{Code: wire.NotFound, Message: "the account has not registered this recording for the room"}
+	} else if errors.Is(err, admin.ErrRefused) {
+		return &wire.Error{Code: wire.Forbidden, Message: err.Error()}
 	} else if err != nil {
 		return err
 	}
 	s.recording, s.account = recording, account
-	return s.attach(ctx)
+	if err = s.attach(ctx); errors.Is(err, admin.ErrNotFound) {
+		s.recording = ""
+		return &wire.Error{Code: wire.Forbidden, Message: "another recording has this ID", Hint: "use a new key for each recording"}
+	}
+	return err
 }
 
 // AppendCaption has the connector encrypt a caption for the transcript, and stores it.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
-	"github.com/sotto-edge/sotto/internal/feature/recording/videofile"
+	"github.com/sotto-edge/sotto/internal/format/videofile"
 )
 
 const (

@@ -87,7 +87,28 @@ type Claims struct {
 	Role        wire.Role         `json:"role,omitempty"`
 	Metadata    string            `json:"metadata,omitempty" limit:"768 bytes"`
 	Permissions *wire.Permissions `json:"permissions,omitempty"` // nil: all
+
+	SingleSession bool `json:"singleSession,omitempty"`
 }
+
+// NewClaims returns the claims of a request for a token.
+func NewClaims(room string, q wire.TokenRequest) Claims {
+	return Claims{Room: room, Subject: q.Subject, Name: q.Name, Role: q.Role, Metadata: q.Metadata, Permissions: q.Permissions, SingleSession: q.SingleSession}
+}
+
+// Validate refuses claims that contradict each other.
+func (c Claims) Validate() error {
+	if c.SingleSession && c.Subject == "" {
+		return errors.New("singleSession needs a subject")
+	}
+	return nil
+}
+
+// FormatOwner returns the name under which an application owns recordings, in place of an account ID.
+func FormatOwner(application string) string { return keyPrefix + application }
+
+// IsOwner reports whether a name is one of FormatOwner.
+func IsOwner(name string) bool { return strings.HasPrefix(name, keyPrefix) }
 
 // Token is a verified token.
 type Token struct {

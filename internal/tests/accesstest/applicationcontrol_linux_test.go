@@ -320,3 +320,36 @@ func issueApplicationWebhook(s grantScenario) issuedCredential {
 		return err == nil, err
 	}}
 }
+
+func TestApplicationSeesWhoWaits(t *testing.T) {
+	receiver, ctx := startAppReceiver(t), must.Context(t)
+	node := lab.Start(t, lab.Config{TOML: receiver.settings}).Nodes[0]
+	b := newAppBackEnd(t, node, "clinic")
+	app := b.connect(node)
+	receiver.register(app)
+	b.Meeting = must.Get(app.CreateRoom(ctx, wire.MeetingRequest{Lobby: true}))(t)
+	cfg := b.configure(client.Config{Token: must.Get(app.SignToken(b.Room, wire.TokenRequest{Subject: "42", Metadata: "10:30"}))(t), Knock: true})
+	var waiting sync.WaitGroup
+	defer waiting.Wait()
+	waiting.Go(func() { _, _ = client.Join(ctx, cfg) })
+	receiver.awaitEvent(b.Room + " participant.waiting 42")
+	for range 2 {
+		if got := must.Get(app.ListWaiting(ctx, b.Room))(t); len(got) != 1 || got[0].Subject != "42" || got[0].Metadata != "10:30" {
+			t.Errorf("waiting: %+v", got)
+		}
+		must.Get(node.Ctl(ctx, "node", "upgrade"))(t)
+	}
+	must.Succeed(t, app.EndMeeting(ctx, b.Room))
+}
+
+func TestSubjectWithASingleSession(t *testing.T) {
+	node := lab.Start(t, lab.Config{}).Nodes[0]
+	b := newAppBackEnd(t, node, "clinic")
+	b.expectRefusal(wire.Unauthorized, client.Config{Token: b.sign(jwt.MapClaims{"singleSession": true})})
+	other, first := b.join(b.signSubject("ken"), false), b.join(b.signSubject("mio"), false)
+	second := b.join(client.Config{Token: b.sign(jwt.MapClaims{"sub": "mio", "singleSession": true})}, false)
+	must.WaitFor(t, "the end of the first session", func() bool { return first.Err() != nil })
+	if list := must.Get(b.connect(node).ListParticipants(t.Context(), b.Room))(t); len(list) != 2 || other.Err() != nil || second.Err() != nil {
+		t.Errorf("participants: %+v", list)
+	}
+}

@@ -1,37 +1,63 @@
+async function e(e, t) {
+	let n = await crypto.subtle.importKey("raw", t, "AES-GCM", !1, ["decrypt"]), r = (t, n) => {
+		if (t < 0 || t + n > e.size) throw RangeError("beyond the file");
+		return e.slice(t, t + n).arrayBuffer();
+	}, i = async (e, t, i, ...a) => {
+		let o = await r(e, t), s = Uint8Array.of(...new TextEncoder().encode(`sotto recording 1 ${i}`), ...a);
+		return crypto.subtle.decrypt({
+			name: "AES-GCM",
+			iv: o.slice(0, 12),
+			additionalData: s
+		}, n, o.slice(12));
+	}, a = new DataView(await r(e.size - 4, 4)).getUint32(0), o = e.size - 4 - a, s = new DataView(await i(o, a, "index")), c = new Uint8Array(s.buffer, 0, 16), l = [], u = 0;
+	for (let e = 20; e < s.byteLength; e += 8) {
+		let t = s.getUint32(e) + 28, n = [
+			24,
+			16,
+			8,
+			0
+		].map((e) => l.length >>> e & 255);
+		l.push(new Blob([await i(u, t, "segment", ...c, ...n)])), u += t;
+	}
+	if (u !== o) throw RangeError("bytes that the index does not cover");
+	return new Blob(l, { type: "video/mp4" });
+}
 // sdk/src/application.ts
-var e = class extends Error {
+var t = class extends Error {
 	code;
 	constructor(e, t) {
 		super(t), this.name = "ServerError", this.code = e;
 	}
-}, t = 15e3, n = 300, r = 2048, i = (e) => new TextEncoder().encode(e), a = (e) => Uint8Array.from(atob(e), (e) => e.charCodeAt(0)), o = (e) => btoa(String.fromCharCode(...e)).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", ""), s = (e) => crypto.subtle.importKey("raw", e, {
+}, n = 15e3, r = 300, i = 2048, a = (e) => new TextEncoder().encode(e), o = (e) => Uint8Array.from(atob(e), (e) => e.charCodeAt(0)), s = (e) => btoa(String.fromCharCode(...e)).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", ""), c = (e) => crypto.subtle.importKey("raw", e, {
 	name: "HMAC",
 	hash: "SHA-256"
-}, !1, ["sign", "verify"]), c = ["a boolean", (e) => typeof e == "boolean"], l = (e, t) => [`a string of ${e} to ${t} bytes`, (n) => typeof n == "string" && n.length >= e && i(n).length <= t], u = (...e) => [e.join(" or "), (t) => e.includes(t)], [d, f] = u("microphone", "camera", "screen", "screen-audio"), p = {
-	roomName: l(1, 256),
-	encryption: u("off", "preferred", "required"),
-	zeroTrust: c,
-	guarded: c,
-	lobby: c
-}, m = {
-	room: ["the ID that createRoom returns", (e) => typeof e == "string" && /^(\w{5}-){4}\w{6}$/.test(e)],
-	subject: l(0, 128),
-	name: ["a string of up to 64 characters", (e) => typeof e == "string" && [...e].length <= 64],
-	metadata: l(0, 768),
-	role: u("participant", "host", "captioner"),
-	permissions: ["an object", (e) => typeof e == "object" && !!e],
-	lifetimeSeconds: ["1 to 86400", (e) => Number.isInteger(e) && Number(e) >= 1 && Number(e) <= 86400]
+}, !1, ["sign", "verify"]), l = ["a boolean", (e) => typeof e == "boolean"], u = (e, t) => [`a string of ${e} to ${t} bytes`, (n) => typeof n == "string" && n.length >= e && a(n).length <= t], d = (...e) => [e.join(" or "), (t) => e.includes(t)], [f, p] = d("microphone", "camera", "screen", "screen-audio"), m = {
+	roomName: u(1, 256),
+	encryption: d("off", "preferred", "required"),
+	zeroTrust: l,
+	guarded: l,
+	lobby: l,
+	hideHistory: l
 }, h = {
-	publish: [`a list of ${d}`, (e) => Array.isArray(e) && e.every(f)],
-	subscribe: c,
-	chat: c,
-	readChat: c,
-	data: c
+	room: ["the ID that createRoom returns", (e) => typeof e == "string" && /^(\w{5}-){4}\w{6}$/.test(e)],
+	subject: u(0, 128),
+	name: ["a string of up to 64 characters", (e) => typeof e == "string" && [...e].length <= 64],
+	metadata: u(0, 768),
+	role: d("participant", "host", "captioner"),
+	permissions: ["an object", (e) => typeof e == "object" && !!e],
+	lifetimeSeconds: ["1 to 86400", (e) => Number.isInteger(e) && Number(e) >= 1 && Number(e) <= 86400],
+	singleSession: l
 }, g = {
-	participant: l(1, 64),
-	subject: l(1, 128)
+	publish: [`a list of ${f}`, (e) => Array.isArray(e) && e.every(p)],
+	subscribe: l,
+	chat: l,
+	readChat: l,
+	data: l
+}, _ = {
+	participant: u(1, 64),
+	subject: u(1, 128)
 };
-function _(e, t) {
+function v(e, t) {
 	for (let [n, r] of Object.entries(e)) {
 		let e = Object.hasOwn(t, n) && t[n];
 		if (!e) throw TypeError(`unknown option ${n}; the options are ${Object.keys(t).join(", ")}`);
@@ -39,10 +65,21 @@ function _(e, t) {
 		if (r !== void 0 && !a(r)) throw TypeError(`option ${n}: want ${i}`);
 	}
 }
-function v(e) {
-	return _({ room: e ?? "" }, m), e;
+function y(e) {
+	return v({ room: e ?? "" }, h), e;
 }
-var y = class {
+function b() {
+	return `rk_${crypto.randomUUID()}.${s(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(32)))}`;
+}
+function x(e) {
+	let [, t, n] = /^rk_([0-9a-f-]{36})\.([\w-]{43})$/.exec(e) ?? [];
+	if (!t || !n) throw TypeError("the key must be one from createRecordingKey");
+	return {
+		path: `/application/recordings/${t}`,
+		fileKey: o(n.replaceAll("-", "+").replaceAll("_", "/"))
+	};
+}
+var S = class {
 	#e;
 	#t;
 	#n;
@@ -51,11 +88,11 @@ var y = class {
 		if (!n || !r) throw TypeError("option apiKey: want ID.SECRET, as `sotto ctl application-keys create` prints it");
 		this.#e = new URL(e), this.#t = n, this.#n = r;
 	}
-	async createRoom(t = {}) {
-		_(t, p);
-		let { room: n, roomName: r, url: i, hostToken: a } = await this.#r("POST", "/meetings", t);
-		if (!n) throw new e("unavailable", "the server answered without a room");
-		if (t.roomName && !r) throw new e("unsupported_version", "the server is too old for room names");
+	async createRoom(e = {}) {
+		v(e, m);
+		let { room: n, roomName: r, url: i, hostToken: a } = await this.#i("POST", "/meetings", e);
+		if (!n) throw new t("unavailable", "the server answered without a room");
+		if (e.roomName && !r) throw new t("unsupported_version", "the server is too old for room names");
 		return {
 			room: n,
 			url: i,
@@ -63,84 +100,108 @@ var y = class {
 		};
 	}
 	async signToken(e) {
-		_({
+		if (v({
 			...e,
 			room: e.room ?? ""
-		}, m), _(e.permissions ?? {}, h);
-		let { subject: t, lifetimeSeconds: n = 300, ...a } = e, c = Date.now() / 1e3, l = [{
+		}, h), v(e.permissions ?? {}, g), e.singleSession && !e.subject) throw TypeError("option singleSession needs a subject");
+		let { subject: t, lifetimeSeconds: n = 300, ...r } = e, o = Date.now() / 1e3, l = [{
 			alg: "HS256",
 			typ: "JWT"
 		}, {
-			...a,
+			...r,
 			sub: t,
 			iss: this.#t,
 			jti: crypto.randomUUID(),
-			iat: c,
-			exp: Math.floor(c) + n
-		}].map((e) => o(i(JSON.stringify(e)))).join("."), u = await crypto.subtle.sign("HMAC", await s(i(this.#n)), i(l)), d = `${l}.${o(new Uint8Array(u))}`;
-		if (d.length > r) throw TypeError(`the token exceeds ${r} bytes; shorten the name, subject or metadata`);
+			iat: o,
+			exp: Math.floor(o) + n
+		}].map((e) => s(a(JSON.stringify(e)))).join("."), u = await crypto.subtle.sign("HMAC", await c(a(this.#n)), a(l)), d = `${l}.${s(new Uint8Array(u))}`;
+		if (d.length > i) throw TypeError(`the token exceeds ${i} bytes; shorten the name, subject or metadata`);
 		return d;
 	}
 	async listParticipants(e) {
-		return (await this.#r("GET", `/meetings/${v(e)}/participants`)).participants;
+		return (await this.#i("GET", `/meetings/${y(e)}/participants`)).participants;
+	}
+	async listWaiting(e) {
+		return (await this.#i("GET", `/meetings/${y(e)}/participants`)).waiting ?? [];
 	}
 	async muteParticipant(e, t) {
-		return _(t, {
-			...g,
-			source: [d, f]
-		}), (await this.#r("POST", `/meetings/${v(e)}/mute`, t)).participants;
+		return v(t, {
+			..._,
+			source: [f, p]
+		}), (await this.#i("POST", `/meetings/${y(e)}/mute`, t)).participants;
 	}
 	async removeParticipant(e, t) {
-		return _(t, g), (await this.#r("POST", `/meetings/${v(e)}/remove`, {
+		return v(t, _), (await this.#i("POST", `/meetings/${y(e)}/remove`, {
 			...t,
 			now: Date.now()
 		})).participants;
 	}
 	async endMeeting(e) {
-		await this.#r("POST", `/meetings/${v(e)}/end`);
+		await this.#i("POST", `/meetings/${y(e)}/end`);
 	}
 	async closeRoom(e) {
-		await this.#r("DELETE", `/rooms/${v(e)}`);
+		await this.#i("DELETE", `/rooms/${y(e)}`);
 	}
 	async replaceLink(e) {
-		return this.#r("POST", `/rooms/${v(e)}/replace-link`);
+		return this.#i("POST", `/rooms/${y(e)}/replace-link`);
+	}
+	async getRecording(e) {
+		return this.#i("GET", x(e).path);
+	}
+	async downloadRecording(n) {
+		let { path: r, fileKey: i } = x(n), a = await this.#r(`${r}/video`, {});
+		return a.ok || await C(a), e(await a.blob(), i).catch(() => {
+			throw new t("damaged", "the video is damaged, or the key is wrong");
+		});
+	}
+	async deleteRecording(e) {
+		await this.#i("DELETE", x(e).path);
 	}
 	async setWebhook(e) {
-		return this.#r("PUT", "/application/webhook", { url: e });
+		return this.#i("PUT", "/application/webhook", { url: e });
 	}
 	async getWebhook() {
-		return this.#r("GET", "/application/webhook");
+		return this.#i("GET", "/application/webhook");
 	}
 	async deleteWebhook() {
-		await this.#r("DELETE", "/application/webhook");
+		await this.#i("DELETE", "/application/webhook");
 	}
-	async #r(n, r, i) {
-		let a = await fetch(new URL(`/api/v1${r}`, this.#e), {
-			method: n,
-			...i && { body: JSON.stringify(i) },
-			signal: AbortSignal.timeout(t),
-			headers: {
-				authorization: `Bearer ${this.#t}.${this.#n}`,
-				"content-type": "application/json"
-			}
-		}), o = await a.json().catch(() => null);
-		if (o?.error) throw new e(o.error.code, [o.error.message, o.error.hint].filter(Boolean).join("; "));
-		if (!o || !a.ok) throw new e("unavailable", `the server answered with status ${a.status} and no result`);
-		return o;
+	#r(e, t) {
+		let n = {
+			authorization: `Bearer ${this.#t}.${this.#n}`,
+			"content-type": "application/json"
+		};
+		return fetch(new URL(`/api/v1${e}`, this.#e), {
+			...t,
+			headers: n
+		});
+	}
+	async #i(e, t, r) {
+		return C(await this.#r(t, {
+			method: e,
+			...r && { body: JSON.stringify(r) },
+			signal: AbortSignal.timeout(n)
+		}));
 	}
 };
-async function b(t, r, o) {
-	let c = /^\s*whsec_([A-Za-z0-9+/]{32,}=*)\s*$/.exec(t)?.[1];
-	if (!c) throw TypeError("the secret must be whsec_ followed by at least 24 bytes in base64");
-	if (typeof o != "string" && !ArrayBuffer.isView(o)) throw TypeError("the body must be the unparsed text or bytes of the request");
-	let l = (e) => String((typeof r.get == "function" ? r.get(e) : Object.entries(r).find(([t]) => t.toLowerCase() === e)?.[1]) ?? ""), [u, d] = [l("webhook-id"), l("webhook-timestamp")];
-	if (!/^\d+$/.test(d) || Math.abs(Date.now() / 1e3 - Number(d)) > n) throw new e("unauthorized", "the webhook's timestamp is missing, or over five minutes from this machine's clock");
-	let f = typeof o == "string" ? o : new TextDecoder().decode(o), p = await s(a(c));
-	for (let [, e = ""] of l("webhook-signature").matchAll(/\bv1,([A-Za-z0-9+/]{43}=)/g)) if (await crypto.subtle.verify("HMAC", p, a(e), i(`${u}.${d}.${f}`))) return {
+async function C(e) {
+	let n = await e.json().catch(() => null);
+	if (n?.error) throw new t(n.error.code, [n.error.message, n.error.hint].filter(Boolean).join("; "));
+	if (!n || !e.ok) throw new t("unavailable", `the server answered with status ${e.status} and no result`);
+	return n;
+}
+async function w(e, n, i) {
+	let s = /^\s*whsec_([A-Za-z0-9+/]{32,}=*)\s*$/.exec(e)?.[1];
+	if (!s) throw TypeError("the secret must be whsec_ followed by at least 24 bytes in base64");
+	if (typeof i != "string" && !ArrayBuffer.isView(i)) throw TypeError("the body must be the unparsed text or bytes of the request");
+	let l = (e) => String((typeof n.get == "function" ? n.get(e) : Object.entries(n).find(([t]) => t.toLowerCase() === e)?.[1]) ?? ""), [u, d] = [l("webhook-id"), l("webhook-timestamp")];
+	if (!/^\d+$/.test(d) || Math.abs(Date.now() / 1e3 - Number(d)) > r) throw new t("unauthorized", "the webhook's timestamp is missing, or over five minutes from this machine's clock");
+	let f = typeof i == "string" ? i : new TextDecoder().decode(i), p = await c(o(s));
+	for (let [, e = ""] of l("webhook-signature").matchAll(/\bv1,([A-Za-z0-9+/]{43}=)/g)) if (await crypto.subtle.verify("HMAC", p, o(e), a(`${u}.${d}.${f}`))) return {
 		data: {},
 		...JSON.parse(f),
 		id: u
 	};
-	throw new e("unauthorized", "no signature of the webhook matches the secret and the body");
+	throw new t("unauthorized", "no signature of the webhook matches the secret and the body");
 }
-export { y as Application, e as ServerError, b as verifyWebhook };
+export { S as Application, t as ServerError, b as createRecordingKey, w as verifyWebhook };

@@ -1328,17 +1328,17 @@ var en = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, tn = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", nn = [
+}, tn = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", nn = ({ connector: e }) => e?.kind === "recorder", rn = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions",
 	"viewers"
-], rn = (e) => nn.find((t) => t === e) ?? "unknown", an = ({ connector: e }) => e ? rn(e.kind) : null, on = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
-function sn(e, t) {
+], an = (e) => rn.find((t) => t === e) ?? "unknown", on = ({ connector: e }) => e ? an(e.kind) : null, sn = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
+function cn(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function cn(e, t) {
+function ln(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
@@ -1358,7 +1358,7 @@ function cn(e, t) {
 		}
 	};
 }
-function ln(e) {
+function un(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -1369,69 +1369,69 @@ function ln(e) {
 	} };
 }
 // src/lib/meeting/rows.ts
-function un(e) {
+function dn(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var dn = (e) => Array.isArray(e) ? e.filter(un) : [], fn = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), pn = (...e) => e.map(Nt).find((e) => fn(e) !== "")?.trim() ?? "";
-function mn(e, t, n) {
+var fn = (e) => Array.isArray(e) ? e.filter(dn) : [], pn = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), mn = (...e) => e.map(Nt).find((e) => pn(e) !== "")?.trim() ?? "";
+function hn(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: pn(sn(n ? e : void 0, t?.name ?? ""), i),
-		kind: a ? rn(a.kind) : "person",
+		name: mn(cn(n ? e : void 0, t?.name ?? ""), i),
+		kind: a ? an(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function hn(e) {
+function gn(e) {
 	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
 	return {
 		id: e.id,
-		name: pn(e.name),
-		kind: t ? rn(t) : "person",
+		name: mn(e.name),
+		kind: t ? an(t) : "person",
 		presence: "here",
 		entry: e
 	};
 }
-var gn = /* @__PURE__ */ new WeakMap();
-function _n({ people: e, encryption: t }) {
-	let { keyHolders: n } = t, r = on(t), i = gn.get(e);
+var _n = /* @__PURE__ */ new WeakMap();
+function vn({ people: e, encryption: t }) {
+	let { keyHolders: n } = t, r = sn(t), i = _n.get(e);
 	if (i?.keyHolders === n && i.hasBadges === r) return i.rows;
-	let a = new Map(e.map((e) => [e.id, hn(e)]));
-	for (let e of n) a.set(e.participant, mn(e, a.get(e.participant)?.entry, r));
+	let a = new Map(e.map((e) => [e.id, gn(e)]));
+	for (let e of n) a.set(e.participant, hn(e, a.get(e.participant)?.entry, r));
 	let o = [...a.values()];
-	return gn.set(e, {
+	return _n.set(e, {
 		keyHolders: n,
 		hasBadges: r,
 		rows: o
 	}), o;
 }
-var vn = ({ kind: e }) => e === "person" || e === "telephone", yn = 4, bn = {
+var yn = ({ kind: e }) => e === "person" || e === "telephone", bn = 4, xn = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, xn = {
+}, Sn = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, Sn = {
+}, Cn = {
 	active: !1,
 	since: 0,
 	by: ""
-}, Cn = {
+}, wn = {
 	lobby: !1,
 	locked: !1
-}, wn = {
+}, Tn = {
 	rooms: [],
 	endsAt: 0
-}, Tn = {
+}, En = {
 	microphone: [],
 	camera: [],
 	speaker: []
 };
-function En(e, t, n = be) {
+function Dn(e, t, n = be) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -1442,7 +1442,7 @@ function En(e, t, n = be) {
 		problem: "",
 		needsOwner: !1,
 		over: "left",
-		devices: Tn,
+		devices: En,
 		code: "",
 		when: null,
 		scheduled: null,
@@ -1460,26 +1460,26 @@ function En(e, t, n = be) {
 		encryption: en,
 		consent: Ht,
 		application: null,
-		recording: Sn,
-		...xn,
+		recording: Cn,
+		...Sn,
 		canRecord: !1,
 		recordingBusy: !1,
-		door: Cn,
+		door: wn,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: bn,
-			camera: bn,
-			screen: bn
+			microphone: xn,
+			camera: xn,
+			screen: xn
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: wn,
+		breakouts: Tn,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -1502,15 +1502,15 @@ function En(e, t, n = be) {
 		language: t
 	};
 }
-function Dn(e, t) {
+function On(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...En(e.name, e.language, e.look),
+			...Dn(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...En(e.name, e.language, e.look),
+			...Dn(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -1518,7 +1518,7 @@ function Dn(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: bn
+				screen: xn
 			},
 			encryption: {
 				...en,
@@ -1547,13 +1547,13 @@ function Dn(e, t) {
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...En(e.name, e.language, e.look),
+			...Dn(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...En(e.name, e.language),
+			...Dn(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -1592,7 +1592,7 @@ function Dn(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...En(e.name, e.language, e.look),
+			...Dn(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -1601,7 +1601,7 @@ function Dn(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: bn
+				screen: xn
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
@@ -1623,12 +1623,12 @@ function Dn(e, t) {
 				}
 			}
 		};
-		case "joined": return jn(e, t.reply);
-		case "event": return Mn(e, t.event);
+		case "joined": return Mn(e, t.reply);
+		case "event": return Nn(e, t.event);
 		case "encryption": {
-			let n = cn(e.encryption, t.update);
+			let n = ln(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...An(e),
+				...jn(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -1714,7 +1714,7 @@ function Dn(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: Pn(e.chat, t.lines)
+			chat: Fn(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -1748,7 +1748,7 @@ function Dn(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: On(e.notices, t.notice)
+			notices: kn(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -1760,20 +1760,20 @@ function Dn(e, t) {
 		};
 	}
 }
-function On(e, t) {
+function kn(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < yn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < bn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var kn = (e) => Array.isArray(e?.rooms) ? e : wn;
-function An(e) {
+var An = (e) => Array.isArray(e?.rooms) ? e : Tn;
+function jn(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function jn(e, t) {
+function Mn(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -1798,22 +1798,22 @@ function jn(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: dn(t.roster),
+		people: fn(t.roster),
 		slots: [],
 		droppedSlots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? Sn,
-		...xn,
+		recording: t.recording ?? Cn,
+		...Sn,
 		canRecord: t.canRecord ?? !1,
 		hasWhiteboard: !!t.limits?.whiteboardBytes,
 		recordingBusy: !1,
-		door: t.door ?? Cn,
+		door: t.door ?? wn,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: kn(t.breakouts),
+		breakouts: An(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
@@ -1828,18 +1828,18 @@ function jn(e, t) {
 		}
 	};
 }
-function Mn(e, t) {
+function Nn(e, t) {
 	switch (t.type) {
-		case "joined": return un(t.participant) ? In({
+		case "joined": return dn(t.participant) ? Ln({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return un(t.participant) ? {
+		case "updated": return dn(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...In(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...Ln(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -1850,20 +1850,20 @@ function Mn(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? Ln(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? Rn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...Ln(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...Rn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return Ln(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return Rn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return Ln(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return Rn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -1917,7 +1917,7 @@ function Mn(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = Pn(e.chat, [r]);
+			let { type: n, ...r } = t, i = Fn(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -1940,7 +1940,7 @@ function Mn(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? Nn(e) : e,
+				...e.editing === t.id ? Pn(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -1958,12 +1958,12 @@ function Mn(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: kn(t.breakouts)
+			breakouts: An(t.breakouts)
 		};
 		case "moved": return {
-			...Nn(e),
+			...Pn(e),
 			breakout: t.room,
-			people: dn(t.roster),
+			people: fn(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -1992,7 +1992,7 @@ function Mn(e, t) {
 		default: return e;
 	}
 }
-function Nn(e) {
+function Pn(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
@@ -2000,12 +2000,12 @@ function Nn(e) {
 		draftStatus: ""
 	} : e;
 }
-function Pn(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => Fn(e.id) - Fn(t.id)).slice(-500);
+function Fn(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => In(e.id) - In(t.id)).slice(-500);
 }
-var Fn = (e) => Number(e.slice(1));
-function In(e, t, n) {
-	if (!t || !Rn(t)) return e;
+var In = (e) => Number(e.slice(1));
+function Ln(e, t, n) {
+	if (!t || !zn(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -2017,7 +2017,7 @@ function In(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function Ln(e, t, n) {
+function Rn(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -2026,20 +2026,20 @@ function Ln(e, t, n) {
 		} : e)
 	};
 }
-var Rn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
-function zn(e) {
-	return e.people.filter(Rn);
-}
+var zn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
 function Bn(e) {
+	return e.people.filter(zn);
+}
+function Vn(e) {
 	return Je(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
 }
-function Vn(e, ...t) {
+function Hn(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function Hn(e) {
+function Un(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of _n(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of vn(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -2053,7 +2053,7 @@ function Hn(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !vn(i) && { connector: i.kind },
+			...i.kind !== "person" && !yn(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -2067,7 +2067,7 @@ function Hn(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : Vn(e, l)
+			quality: d ? "good" : Hn(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on || !!e.own.microphone.interrupted : u?.muted ?? !0, h = {
 			...f,
@@ -2080,29 +2080,29 @@ function Hn(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : Vn(e, u, c)
+			quality: d ? "good" : Hn(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/lib/e2ee/alarms.ts
-var Un = 3e4, Wn = class {
+var Wn = 3e4, Gn = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.request = e;
 	}
 	report(e, t) {
-		t - (this.reportedAt.get(e) ?? -Infinity) < Un || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
+		t - (this.reportedAt.get(e) ?? -Infinity) < Wn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
 	}
-}, Gn = class extends Error {
+}, Kn = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, Kn = class extends Gn {}, qn = class extends Gn {}, Jn = class extends Gn {}, Yn = class extends Gn {}, Xn = class extends Gn {}, Zn = class extends Gn {}, Qn = class extends Gn {}, $n = class extends Gn {}, er = class extends Gn {}, tr = class extends Gn {}, nr = class extends Gn {}, rr = ir(globalThis, {});
-function ir(e, t) {
+}, qn = class extends Kn {}, Jn = class extends Kn {}, Yn = class extends Kn {}, Xn = class extends Kn {}, Zn = class extends Kn {}, Qn = class extends Kn {}, $n = class extends Kn {}, er = class extends Kn {}, tr = class extends Kn {}, nr = class extends Kn {}, rr = class extends Kn {}, ir = ar(globalThis, {});
+function ar(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -2130,16 +2130,16 @@ function ir(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function ar() {
-	if (rr !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function or() {
+	if (ir !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
 		return e.subtle;
 	} catch (e) {
-		throw new nr(e);
+		throw new rr(e);
 	}
 }
-var or = class {
+var sr = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2149,14 +2149,14 @@ var or = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await ar());
+		this._api === void 0 && (this._api = await or());
 	}
-}, sr = {
+}, cr = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, cr = {
+}, lr = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -2169,71 +2169,71 @@ var or = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, lr = {
+}, ur = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, O = /* @__PURE__ */ new Uint8Array(), ur = 0n, dr = 1n, fr = 2n, pr = /* @__PURE__ */ new Uint8Array([
+}, O = /* @__PURE__ */ new Uint8Array(), dr = 0n, fr = 1n, pr = 2n, mr = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), mr = /* @__PURE__ */ t(((e, t) => {
+]), hr = /* @__PURE__ */ t(((e, t) => {
 	t.exports = {};
-})), hr = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function gr(e, t) {
+})), gr = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function _r(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function _r(...e) {
+function vr(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function vr(e) {
+function yr(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-var yr;
-function br() {
-	if (yr) return yr;
-	if (rr !== void 0 && globalThis.crypto !== void 0) return yr = globalThis.crypto, yr;
+var br;
+function xr() {
+	if (br) return br;
+	if (ir !== void 0 && globalThis.crypto !== void 0) return br = globalThis.crypto, br;
 	try {
 		if (typeof r == "function") {
-			let { webcrypto: e } = mr();
-			return yr = e, yr;
+			let { webcrypto: e } = hr();
+			return br = e, br;
 		}
 	} catch {}
 	throw Error("crypto.getRandomValues must be defined");
 }
-async function xr() {
+async function Sr() {
 	try {
-		return br();
+		return xr();
 	} catch {
 		try {
 			let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
-			return yr = e, yr;
+			return br = e, br;
 		} catch {
 			throw Error("failed to load Crypto");
 		}
 	}
 }
-function Sr(e, t) {
+function Cr(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var Cr = /* @__PURE__ */ new Uint8Array([
+var wr = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -2242,13 +2242,13 @@ var Cr = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function wr(e) {
+function Tr(e) {
 	return new Uint8Array(k(e));
 }
 function k(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var Tr = class extends or {
+var Er = class extends sr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2285,10 +2285,10 @@ var Tr = class extends or {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), _r(Cr, this._suiteId, e, t);
+		return this._checkInit(), vr(wr, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), _r(new Uint8Array([n >> 8, n]), Cr, this._suiteId, e, t);
+		return this._checkInit(), vr(new Uint8Array([n >> 8, n]), wr, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
@@ -2302,7 +2302,7 @@ var Tr = class extends or {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = k(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = O, s = wr(t);
+		let r = k(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = O, s = Tr(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -2330,7 +2330,7 @@ var Tr = class extends or {
 	_checkInit() {
 		if (this._suiteId === O) throw Error("Not initialized. Call init()");
 	}
-}, Er = class extends Tr {
+}, Dr = class extends Er {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2353,7 +2353,7 @@ var Tr = class extends or {
 			}
 		});
 	}
-}, Dr = /* @__PURE__ */ new Uint8Array([
+}, Or = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -2361,7 +2361,7 @@ var Tr = class extends or {
 	112,
 	114,
 	107
-]), Or = /* @__PURE__ */ new Uint8Array([
+]), kr = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -2375,7 +2375,7 @@ var Tr = class extends or {
 	114,
 	101,
 	116
-]), kr = class {
+]), Ar = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2413,8 +2413,8 @@ var Tr = class extends or {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(pr);
-		r.set(gr(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(mr);
+		r.set(_r(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
@@ -2436,57 +2436,57 @@ var Tr = class extends or {
 	}
 	async deriveKeyPair(e) {
 		let t = k(e);
-		if (t.byteLength > 8192) throw new Kn("Too long ikm");
+		if (t.byteLength > 8192) throw new qn("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : hr(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		t = e.ekm === void 0 ? await this.generateKeyPair() : gr(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
 		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = O, a = O, o = O;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
 			let s = O;
 			if (e.senderKey !== void 0) {
-				let t = hr(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = _r(a, o), a.fill(0), o.fill(0);
-				let n = hr(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = gr(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = vr(a, o), a.fill(0), o.fill(0);
+				let n = gr(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = _r(new Uint8Array(n), new Uint8Array(r), s);
+			let c = vr(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new Yn(e);
+			throw new Xn(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = k(e.enc), n = await this._prim.deserializePublicKey(t), r = hr(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = hr(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = O, s = O, c = O;
+		let t = k(e.enc), n = await this._prim.deserializePublicKey(t), r = gr(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = gr(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = O, s = O, c = O;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
 			let i = O;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = _r(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = _r(new Uint8Array(t), new Uint8Array(a), i);
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = vr(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = vr(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new Xn(e);
+			throw new Zn(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(Dr, e);
+		let n = this._kdf.buildLabeledIkm(Or, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(Or, t, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(kr, t, this.secretSize);
 			return await this._kdf.extractAndExpand(O, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, Ar = ["deriveBits"], jr = /* @__PURE__ */ new Uint8Array([
+}, jr = ["deriveBits"], Mr = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -2494,7 +2494,7 @@ var Tr = class extends or {
 	112,
 	114,
 	107
-]), Mr = /* @__PURE__ */ new Uint8Array([115, 107]), Nr = /* @__PURE__ */ new Uint8Array([
+]), Nr = /* @__PURE__ */ new Uint8Array([115, 107]), Pr = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -2504,7 +2504,7 @@ var Tr = class extends or {
 	97,
 	116,
 	101
-]), Pr = {
+]), Fr = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -2546,7 +2546,7 @@ var Tr = class extends or {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Fr = {
+}, Ir = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -2585,7 +2585,7 @@ var Tr = class extends or {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Ir = {
+}, Lr = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -2625,22 +2625,22 @@ var Tr = class extends or {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function Lr(e, t) {
+function Rr(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function Rr(e, t) {
+function zr(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function zr(e) {
+function Br(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var Br = class extends or {
+var Vr = class extends sr {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2677,7 +2677,7 @@ var Br = class extends or {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new qn(e);
+			throw new Jn(e);
 		}
 	}
 	async deserializePublicKey(e) {
@@ -2685,7 +2685,7 @@ var Br = class extends or {
 		try {
 			return await this._importRawKey(k(e), !0);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2693,9 +2693,9 @@ var Br = class extends or {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return vr(t.d).buffer;
+			return yr(t.d).buffer;
 		} catch (e) {
-			throw new qn(e);
+			throw new Jn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
@@ -2703,7 +2703,7 @@ var Br = class extends or {
 		try {
 			return await this._importRawKey(k(e), !1);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2713,32 +2713,32 @@ var Br = class extends or {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, Ar);
+			return await this._api.generateKey(this._alg, !0, jr);
 		} catch (e) {
-			throw new nr(e);
+			throw new rr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = k(e), n = await this._hkdf.labeledExtract(O, jr, new Uint8Array(t)), r = Lr(this._curve.n, this._nSk), i;
+			let t = k(e), n = await this._hkdf.labeledExtract(O, Mr, new Uint8Array(t)), r = Rr(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Nr, gr(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !zr(t) && Rr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Pr, _r(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Br(t) && zr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new tr(e);
+			throw new nr(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2749,11 +2749,11 @@ var Br = class extends or {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Ar));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, jr));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async dh(e, t) {
@@ -2763,7 +2763,7 @@ var Br = class extends or {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new qn(e);
+			throw new Jn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2778,32 +2778,32 @@ var Br = class extends or {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Ar);
+		return await this._api.importKey("jwk", e, this._alg, !0, jr);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, Ar);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, jr);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Vr(e) {
+function Hr(e) {
 	switch (e) {
-		case cr.DhkemP256HkdfSha256: return Pr;
-		case cr.DhkemP384HkdfSha384: return Fr;
-		case cr.DhkemP521HkdfSha512: return Ir;
-		default: throw new nr(`Unsupported KEM ID for Ec: ${e}`);
+		case lr.DhkemP256HkdfSha256: return Fr;
+		case lr.DhkemP384HkdfSha384: return Ir;
+		case lr.DhkemP521HkdfSha512: return Lr;
+		default: throw new rr(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Hr = class extends Br {
+var Ur = class extends Vr {
 	constructor(e, t) {
-		super(Vr(e), t);
+		super(Hr(e), t);
 	}
-}, Ur = class {
+}, Wr = class {
 	constructor(e, t, n, r = []) {
 		Object.defineProperty(this, "key", {
 			enumerable: !0,
@@ -2832,7 +2832,7 @@ var Hr = class extends Br {
 			value: void 0
 		}), this.key = t, this.type = n, this.algorithm = { name: e }, this.usages = r, n === "public" && (this.usages = []);
 	}
-}, Wr = class {
+}, Gr = class {
 	constructor(e, t, n, r) {
 		Object.defineProperty(this, "_algName", {
 			enumerable: !0,
@@ -2865,28 +2865,28 @@ var Hr = class extends Br {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new qn(e));
+			return Promise.reject(new Jn(e));
 		}
 	}
 	async deserializePublicKey(e) {
 		try {
 			return await this._importRawKey(k(e), !0);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	serializePrivateKey(e) {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new qn(e));
+			return Promise.reject(new Jn(e));
 		}
 	}
 	async deserializePrivateKey(e) {
 		try {
 			return await this._importRawKey(k(e), !1);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2895,7 +2895,7 @@ var Hr = class extends Br {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async generateKeyPair() {
@@ -2904,120 +2904,120 @@ var Hr = class extends Br {
 			try {
 				e = this._curve.utils.randomSecretKey();
 			} catch {
-				let t = await xr(), n = new Uint8Array(this._nSk);
+				let t = await Sr(), n = new Uint8Array(this._nSk);
 				t.getRandomValues(n), e = n;
 			}
-			let t = new Ur(this._algName, e, "private", Ar), n = this._curve.getPublicKey(e);
+			let t = new Wr(this._algName, e, "private", jr), n = this._curve.getPublicKey(e);
 			return {
-				publicKey: new Ur(this._algName, n, "public"),
+				publicKey: new Wr(this._algName, n, "public"),
 				privateKey: t
 			};
 		} catch (e) {
-			throw new nr(e);
+			throw new rr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		try {
-			let t = k(e), n = await this._hkdf.labeledExtract(O.buffer, jr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Mr, O, this._nSk), i = new Ur(this._algName, new Uint8Array(r), "private", Ar);
+			let t = k(e), n = await this._hkdf.labeledExtract(O.buffer, Mr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Nr, O, this._nSk), i = new Wr(this._algName, new Uint8Array(r), "private", jr);
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new tr(e);
+			throw new nr(e);
 		}
 	}
 	derivePublicKey(e) {
 		try {
 			let t = this._curve.getPublicKey(e.key);
-			return Promise.resolve(new Ur(this._algName, t, "public"));
+			return Promise.resolve(new Wr(this._algName, t, "public"));
 		} catch (e) {
-			return Promise.reject(new Jn(e));
+			return Promise.reject(new Yn(e));
 		}
 	}
 	dh(e, t) {
 		try {
 			return Promise.resolve(this._curve.getSharedSecret(e.key, t.key).buffer);
 		} catch (e) {
-			return Promise.reject(new qn(e));
+			return Promise.reject(new Jn(e));
 		}
 	}
 	_importRawKey(e, t) {
 		return new Promise((n, r) => {
-			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Ur(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : Ar));
+			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Wr(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : jr));
 		});
 	}
 	_importJWK(e, t) {
 		return new Promise((n, r) => {
-			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Ur(this._algName, vr(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Ur(this._algName, vr(e.d), "private", Ar)));
+			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Wr(this._algName, yr(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Wr(this._algName, yr(e.d), "private", jr)));
 		});
 	}
-}, Gr = ["encrypt", "decrypt"];
+}, Kr = ["encrypt", "decrypt"];
 // node_modules/@hpke/common/esm/src/utils/noble.js
-function Kr(e) {
+function qr(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function qr(e, t = "") {
+function Jr(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >0, got ${e}`);
 	}
 }
-function Jr(e, t, n = "") {
-	let r = Kr(e), i = e?.length, a = t !== void 0;
+function Yr(e, t, n = "") {
+	let r = qr(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Yr(e) {
+function Xr(e) {
 	if (typeof e == "bigint") {
-		if (!$r(e)) throw Error("positive bigint expected, got " + e);
-	} else qr(e);
+		if (!ei(e)) throw Error("positive bigint expected, got " + e);
+	} else Jr(e);
 	return e;
 }
 (/* @__PURE__ */ new Uint8Array((/* @__PURE__ */ new Uint32Array([287454020])).buffer))[0];
-function Xr(e) {
-	Jr(e);
-	let t = ur;
+function Zr(e) {
+	Yr(e);
+	let t = dr;
 	for (let n = e.length - 1; n >= 0; n--) t = t << 8n | BigInt(e[n]);
 	return t;
 }
-function Zr(e, t) {
-	qr(t);
-	let n = BigInt(Yr(e)), r = new Uint8Array(t);
+function Qr(e, t) {
+	Jr(t);
+	let n = BigInt(Xr(e)), r = new Uint8Array(t);
 	for (let e = 0; e < t; e++) r[e] = Number(n & 255n), n >>= 8n;
 	if (n !== 0n) throw Error("number too large");
 	return r;
 }
-function Qr(e) {
+function $r(e) {
 	return Uint8Array.from(e);
 }
-function $r(e) {
+function ei(e) {
 	return typeof e == "bigint" && 0n <= e;
 }
-function ei(e, t, n) {
-	return $r(e) && $r(t) && $r(n) && t <= e && e < n;
+function ti(e, t, n) {
+	return ei(e) && ei(t) && ei(n) && t <= e && e < n;
 }
-function ti(e, t, n, r) {
-	if (!ei(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
+function ni(e, t, n, r) {
+	if (!ti(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
 }
-function ni(e = 32) {
-	return br().getRandomValues(new Uint8Array(e));
+function ri(e = 32) {
+	return xr().getRandomValues(new Uint8Array(e));
 }
 // node_modules/@hpke/common/esm/src/curve/modular.js
-function ri(e, t) {
+function ii(e, t) {
 	let n = e % t;
 	return n >= 0n ? n : t + n;
 }
-function ii(e, t, n) {
+function ai(e, t, n) {
 	let r = e;
-	for (; t-- > ur;) r *= r, r %= n;
+	for (; t-- > dr;) r *= r, r %= n;
 	return r;
 }
 // node_modules/@hpke/common/esm/src/curve/curve.js
-function ai(e, t) {
+function oi(e, t) {
 	return function(n) {
 		let r = e(n);
 		return {
@@ -3027,10 +3027,10 @@ function ai(e, t) {
 	};
 }
 // node_modules/@hpke/common/esm/src/curve/montgomery.js
-function oi(e, t) {
-	return e + t - (t >> dr << dr);
+function si(e, t) {
+	return e + t - (t >> fr << fr);
 }
-function si(e) {
+function ci(e) {
 	let t = 6n * e;
 	return (n, r, i) => {
 		let a = r + i, o = ((t + i - r) * n + r) % e;
@@ -3040,7 +3040,7 @@ function si(e) {
 		};
 	};
 }
-function ci(e) {
+function li(e) {
 	if (!e || typeof e != "object") throw Error("expected valid options object");
 	for (let t of ["adjustScalarBytes", "powPminus2"]) {
 		let n = typeof e[t];
@@ -3048,32 +3048,32 @@ function ci(e) {
 	}
 	return Object.freeze({ ...e });
 }
-function li(e) {
-	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = ci(e), o = n === "x25519";
+function ui(e) {
+	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = li(e), o = n === "x25519";
 	if (!o && n !== "x448") throw Error("invalid type");
-	let s = a || ni, c = o ? 255 : 448, l = si(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? fr ** 254n : fr ** 447n, m = p + (o ? 8n * fr ** 251n - dr : 4n * fr ** 445n - dr) + dr, h = (e) => ri(e, t), g = _(d);
+	let s = a || ri, c = o ? 255 : 448, l = ci(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? pr ** 254n : pr ** 447n, m = p + (o ? 8n * pr ** 251n - fr : 4n * pr ** 445n - fr) + fr, h = (e) => ii(e, t), g = _(d);
 	function _(e) {
-		return Zr(h(e), u);
+		return Qr(h(e), u);
 	}
-	let ee = o ? (dr << 255n) - dr : ur;
+	let ee = o ? (fr << 255n) - fr : dr;
 	function te(e) {
-		Jr(e, u, "uCoordinate");
-		let t = Xr(e);
+		Yr(e, u, "uCoordinate");
+		let t = Zr(e);
 		return o && (t &= ee), h(t);
 	}
 	function ne(e) {
-		return Xr(r(Qr(Jr(e, u, "scalar"))));
+		return Zr(r($r(Yr(e, u, "scalar"))));
 	}
 	let v = new Set(o ? [
-		ur,
 		dr,
-		t - dr,
+		fr,
+		t - fr,
 		325606250916557431795983626356110631294008115727848805560023387167927233504n,
 		39382357235489614581723060781553021112529911719440698176882885853963445705823n
 	] : [
-		ur,
 		dr,
-		t - dr
+		fr,
+		t - fr
 	]);
 	function y(e, t) {
 		let n = te(t);
@@ -3090,15 +3090,15 @@ function li(e) {
 	}
 	let S = x, C = y;
 	function w(e, n) {
-		ti("u", e, ur, t), ti("scalar", n, p, m);
-		let r = n, a = e, o = dr, s = ur, u = e, d = dr, g = r ^ r >> dr;
+		ni("u", e, dr, t), ni("scalar", n, p, m);
+		let r = n, a = e, o = fr, s = dr, u = e, d = fr, g = r ^ r >> fr;
 		for (let e = c - 1; e >= 0; e--) {
-			let n = oi(t, g >> BigInt(e));
+			let n = si(t, g >> BigInt(e));
 			({x_2: o, x_3: u} = l(n, o, u)), {x_2: s, x_3: d} = l(n, s, d);
 			let r = o + s, i = h(r * r), c = o - s, p = h(c * c), m = i - p, _ = u + d, ee = u - d, te = h(ee * r), ne = h(_ * c), v = te + ne, y = te - ne;
 			u = h(v * v), d = h(a * h(y * y)), o = h(i * p), s = h(m * (i + f * m));
 		}
-		let _ = oi(t, r);
+		let _ = si(t, r);
 		({x_2: o, x_3: u} = l(_, o, u)), {x_2: s, x_3: d} = l(_, s, d);
 		let ee = i(s);
 		return h(o * ee);
@@ -3107,9 +3107,9 @@ function li(e) {
 		secretKey: u,
 		publicKey: u,
 		seed: u
-	}, ie = (e) => (e === void 0 && (e = s(u)), Jr(e, re.seed, "seed"), e), T = { randomSecretKey: ie };
+	}, ie = (e) => (e === void 0 && (e = s(u)), Yr(e, re.seed, "seed"), e), T = { randomSecretKey: ie };
 	return Object.freeze({
-		keygen: ai(ie, S),
+		keygen: oi(ie, S),
 		getSharedSecret: C,
 		getPublicKey: S,
 		scalarMult: y,
@@ -3120,34 +3120,34 @@ function li(e) {
 	});
 }
 // node_modules/@hpke/common/esm/src/curve/x25519.js
-var ui = 1n, di = 2n, fi = 3n, pi = 5n, mi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
-function hi(e) {
-	let t = 10n, n = 80n, r = mi, i = e * e % r * e % r, a = ii(ii(i, di, r) * i % r, ui, r) * e % r, o = ii(a, pi, r) * a % r, s = ii(o, t, r) * o % r, c = ii(s, 20n, r) * s % r, l = ii(c, 40n, r) * c % r;
+var di = 1n, fi = 2n, pi = 3n, mi = 5n, hi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
+function gi(e) {
+	let t = 10n, n = 80n, r = hi, i = e * e % r * e % r, a = ai(ai(i, fi, r) * i % r, di, r) * e % r, o = ai(a, mi, r) * a % r, s = ai(o, t, r) * o % r, c = ai(s, 20n, r) * s % r, l = ai(c, 40n, r) * c % r;
 	return {
-		pow_p_5_8: ii(ii(ii(ii(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, di, r) * e % r,
+		pow_p_5_8: ai(ai(ai(ai(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, fi, r) * e % r,
 		b2: i
 	};
 }
-function gi(e) {
+function _i(e) {
 	return e[0] &= 248, e[31] &= 127, e[31] |= 64, e;
 }
-var _i = /* @__PURE__ */ (() => {
-	let e = mi;
-	return li({
+var vi = /* @__PURE__ */ (() => {
+	let e = hi;
+	return ui({
 		P: e,
 		type: "x25519",
 		powPminus2: (t) => {
-			let { pow_p_5_8: n, b2: r } = hi(t);
-			return ri(ii(n, fi, e) * r, e);
+			let { pow_p_5_8: n, b2: r } = gi(t);
+			return ii(ai(n, pi, e) * r, e);
 		},
-		adjustScalarBytes: gi
+		adjustScalarBytes: _i
 	});
-})(), vi = /* @__PURE__ */ n({
-	createKem: () => yi,
-	derivePublicKey: () => bi
+})(), yi = /* @__PURE__ */ n({
+	createKem: () => bi,
+	derivePublicKey: () => xi
 });
-function yi() {
-	let e = new Er(), t = new kr(cr.DhkemX25519HkdfSha256, new Wr("X25519", 32, _i, e), e);
+function bi() {
+	let e = new Dr(), t = new Ar(lr.DhkemX25519HkdfSha256, new Gr("X25519", 32, vi, e), e);
 	return Object.assign(t, {
 		secretSize: 32,
 		encSize: 32,
@@ -3155,23 +3155,23 @@ function yi() {
 		privateKeySize: 32
 	});
 }
-var bi = async (e) => _i.getPublicKey(e), xi = Object.freeze, Si = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, Ci = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, wi = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, Ti = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, Ei = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, Di = Si - 1n, Oi = xi({
-	p: Si,
-	n: Ci,
+var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, wi = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, Ti = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, Ei = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, Di = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, Oi = Ci - 1n, ki = Si({
+	p: Ci,
+	n: wi,
 	h: 8n,
-	a: Di,
-	d: wi,
-	Gx: Ti,
-	Gy: Ei
-}), ki = 32, Ai = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, ji = (e, t, n = "") => {
-	if (Ai(e) && (t === void 0 || e.length === t)) return e;
-	let r = Ai(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
+	a: Oi,
+	d: Ti,
+	Gx: Ei,
+	Gy: Di
+}), Ai = 32, ji = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, Mi = (e, t, n = "") => {
+	if (ji(e) && (t === void 0 || e.length === t)) return e;
+	let r = ji(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
 	throw r ? RangeError(o) : TypeError(o);
-}, Mi = (e, t = "", n) => Uint8Array.from(ji(e, n, t)), Ni = (e, t) => e.toString(16).padStart(t, "0"), Pi = (e) => {
+}, Ni = (e, t = "", n) => Uint8Array.from(Mi(e, n, t)), Pi = (e, t) => e.toString(16).padStart(t, "0"), Fi = (e) => {
 	let t = "";
-	for (let n of ji(e)) t += Ni(n, 2);
+	for (let n of Mi(e)) t += Pi(n, 2);
 	return t;
-}, Fi = (e) => {
+}, Ii = (e) => {
 	let t = "hex invalid";
 	if (typeof e != "string") throw TypeError(t);
 	if (e.length % 2 || !/^[\da-f]*$/i.test(e)) throw RangeError(t);
@@ -3181,25 +3181,25 @@ var bi = async (e) => _i.getPublicKey(e), xi = Object.freeze, Si = 5789604461865
 		n[t] = ((i & 15) + (i >> 6) * 9) * 16 + (a & 15) + (a >> 6) * 9;
 	}
 	return n;
-}, Ii = (...e) => {
+}, Li = (...e) => {
 	let t = 0;
-	for (let n of e) t += ji(n).length;
+	for (let n of e) t += Mi(n).length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
-}, Li = (e = ki) => {
+}, Ri = (e = Ai) => {
 	let t = globalThis?.crypto;
 	if (typeof t?.getRandomValues != "function") throw Error("crypto.getRandomValues must be defined, consider polyfill");
 	return t.getRandomValues(new Uint8Array(e));
-}, Ri = (e, t, n, r = "bad number: out of range") => {
+}, zi = (e, t, n, r = "bad number: out of range") => {
 	if (typeof e != "bigint") throw TypeError(r);
 	if (t <= e && e < n) return e;
 	throw RangeError(r);
-}, A = (e, t = Si) => (e %= t) >= 0n ? e : t + e, zi = (1n << 255n) - 1n, j = (e) => {
+}, A = (e, t = Ci) => (e %= t) >= 0n ? e : t + e, Bi = (1n << 255n) - 1n, j = (e) => {
 	if (e < 0n) throw RangeError("negative coordinate");
-	let t = (e >> 255n) * 19n + (e & zi);
-	return t = (t >> 255n) * 19n + (t & zi), t % Si;
-}, Bi = (e) => A(e, Ci), Vi = (e, t) => {
+	let t = (e >> 255n) * 19n + (e & Bi);
+	return t = (t >> 255n) * 19n + (t & Bi), t % Ci;
+}, Vi = (e) => A(e, wi), Hi = (e, t) => {
 	if (e === 0n) throw Error("invert: expected non-zero number");
 	if (t <= 1n) throw Error("invert: expected modulus > 1, got " + t);
 	let n = A(e, t), r = t, i = 0n, a = 1n;
@@ -3209,14 +3209,14 @@ var bi = async (e) => _i.getPublicKey(e), xi = Object.freeze, Si = 5789604461865
 	}
 	if (r !== 1n) throw Error("invert: does not exist");
 	return A(i, t);
-}, Hi = (e) => {
-	let t = da[e];
+}, Ui = (e) => {
+	let t = fa[e];
 	if (typeof t != "function") throw Error("hashes." + e + " not set");
 	return t;
-}, Ui = async (e, ...t) => ji(await Hi(e)(Ii(...t)), 64, "digest"), Wi = (e) => {
-	if (e instanceof Ki) return e;
+}, Wi = async (e, ...t) => Mi(await Ui(e)(Li(...t)), 64, "digest"), Gi = (e) => {
+	if (e instanceof qi) return e;
 	throw TypeError("Point expected");
-}, Gi = 2n ** 256n, Ki = class e {
+}, Ki = 2n ** 256n, qi = class e {
 	static BASE;
 	static ZERO;
 	X;
@@ -3224,28 +3224,28 @@ var bi = async (e) => _i.getPublicKey(e), xi = Object.freeze, Si = 5789604461865
 	Z;
 	T;
 	constructor(e, t, n, r) {
-		let i = Gi;
-		this.X = Ri(e, 0n, i), this.Y = Ri(t, 0n, i), this.Z = Ri(n, 1n, i), this.T = Ri(r, 0n, i), xi(this);
+		let i = Ki;
+		this.X = zi(e, 0n, i), this.Y = zi(t, 0n, i), this.Z = zi(n, 1n, i), this.T = zi(r, 0n, i), Si(this);
 	}
 	static CURVE() {
-		return Oi;
+		return ki;
 	}
 	static fromAffine(t) {
 		return new e(t.x, t.y, 1n, j(t.x * t.y));
 	}
 	static fromBytes(t, n = !1) {
-		let r = Mi(t, "point", ki), i = r[31];
+		let r = Ni(t, "point", Ai), i = r[31];
 		r[31] = i & -129;
-		let a = Xi(r);
-		n || Ri(a, 0n, Si);
-		let o = j(a * a), { isValid: s, value: c } = ea(A(o - 1n), j(wi * o + 1n));
+		let a = Zi(r);
+		n || zi(a, 0n, Ci);
+		let o = j(a * a), { isValid: s, value: c } = ta(A(o - 1n), j(Ti * o + 1n));
 		if (!s) throw Error("bad point: y not sqrt");
 		let l = !!(i & 128);
 		if (!n && c === 0n && l) throw Error("bad point: x==0, isLastByteOdd");
 		return l !== !!(c & 1n) && (c = A(-c)), new e(c, a, 1n, j(c * a));
 	}
 	static fromHex(t, n) {
-		return e.fromBytes(Fi(t), n);
+		return e.fromBytes(Ii(t), n);
 	}
 	get x() {
 		return this.toAffine().x;
@@ -3254,7 +3254,7 @@ var bi = async (e) => _i.getPublicKey(e), xi = Object.freeze, Si = 5789604461865
 		return this.toAffine().y;
 	}
 	assertValidity() {
-		let e = Di, t = wi, n = this;
+		let e = Oi, t = Ti, n = this;
 		if (n.is0()) throw Error("bad point: ZERO");
 		let { X: r, Y: i, Z: a, T: o } = n, s = j(r * r), c = j(i * i), l = j(a * a), u = j(l * l);
 		if (j(l * (j(s * e) + c)) !== A(u + j(t * j(s * c)))) throw Error("bad point: equation left != right (1)");
@@ -3262,31 +3262,31 @@ var bi = async (e) => _i.getPublicKey(e), xi = Object.freeze, Si = 5789604461865
 		return this;
 	}
 	equals(e) {
-		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Wi(e);
+		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Gi(e);
 		return j(t * o) === j(i * r) && j(n * o) === j(a * r);
 	}
 	is0() {
-		return this.equals(Ji);
+		return this.equals(Yi);
 	}
 	negate() {
 		return new e(A(-this.X), this.Y, this.Z, A(-this.T));
 	}
 	double() {
-		let { X: t, Y: n, Z: r } = this, i = Di, a = j(t * t), o = j(n * n), s = j(2n * r * r), c = j(i * a), l = A(t + n), u = A(j(l * l) - a - o), d = A(c + o), f = A(d - s), p = A(c - o), m = j(u * f), h = j(d * p), g = j(u * p), _ = j(f * d);
+		let { X: t, Y: n, Z: r } = this, i = Oi, a = j(t * t), o = j(n * n), s = j(2n * r * r), c = j(i * a), l = A(t + n), u = A(j(l * l) - a - o), d = A(c + o), f = A(d - s), p = A(c - o), m = j(u * f), h = j(d * p), g = j(u * p), _ = j(f * d);
 		return new e(m, h, _, g);
 	}
 	add(t) {
-		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Wi(t), u = Di, d = wi, f = j(n * o), p = j(r * s), m = j(j(a * d) * l), h = j(i * c), g = A(j(A(n + r) * A(o + s)) - f - p), _ = A(h - m), ee = A(h + m), te = A(p - j(u * f)), ne = j(g * _), v = j(ee * te), y = j(g * te), b = j(_ * ee);
+		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Gi(t), u = Oi, d = Ti, f = j(n * o), p = j(r * s), m = j(j(a * d) * l), h = j(i * c), g = A(j(A(n + r) * A(o + s)) - f - p), _ = A(h - m), ee = A(h + m), te = A(p - j(u * f)), ne = j(g * _), v = j(ee * te), y = j(g * te), b = j(_ * ee);
 		return new e(ne, v, b, y);
 	}
 	subtract(e) {
-		return this.add(Wi(e).negate());
+		return this.add(Gi(e).negate());
 	}
 	multiply(e, t = !0) {
-		if (!t && e === 0n || (Ri(e, 1n, Ci), !t && this.is0())) return Ji;
+		if (!t && e === 0n || (zi(e, 1n, wi), !t && this.is0())) return Yi;
 		if (e === 1n) return this;
-		if (this.equals(qi)) return _a(e).p;
-		let n = Ji, r = qi, i = this;
+		if (this.equals(Ji)) return va(e).p;
+		let n = Yi, r = Ji, i = this;
 		for (let a = 0; t ? a < 256 : e > 0n; a++) e & 1n ? n = n.add(i) : t && (r = r.add(i)), i = i.double(), e >>= 1n;
 		return n;
 	}
@@ -3295,11 +3295,11 @@ var bi = async (e) => _i.getPublicKey(e), xi = Object.freeze, Si = 5789604461865
 	}
 	toAffine() {
 		let { X: e, Y: t, Z: n } = this;
-		if (this.equals(Ji)) return {
+		if (this.equals(Yi)) return {
 			x: 0n,
 			y: 1n
 		};
-		let r = Vi(n, Si);
+		let r = Hi(n, Ci);
 		if (j(n * r) !== 1n) throw Error("invalid inverse");
 		return {
 			x: j(e * r),
@@ -3307,11 +3307,11 @@ var bi = async (e) => _i.getPublicKey(e), xi = Object.freeze, Si = 5789604461865
 		};
 	}
 	toBytes() {
-		let { x: e, y: t } = this.toAffine(), n = Yi(t);
+		let { x: e, y: t } = this.toAffine(), n = Xi(t);
 		return n[31] |= e & 1n ? 128 : 0, n;
 	}
 	toHex() {
-		return Pi(this.toBytes());
+		return Fi(this.toBytes());
 	}
 	clearCofactor() {
 		return this.multiply(8n, !1);
@@ -3320,27 +3320,27 @@ var bi = async (e) => _i.getPublicKey(e), xi = Object.freeze, Si = 5789604461865
 		return this.clearCofactor().is0();
 	}
 	isTorsionFree() {
-		return this.multiply(Ci / 2n, !1).double().add(this).is0();
+		return this.multiply(wi / 2n, !1).double().add(this).is0();
 	}
-}, qi = new Ki(Ti, Ei, 1n, A(Ti * Ei)), Ji = new Ki(0n, 1n, 1n, 0n);
-Ki.BASE = qi, Ki.ZERO = Ji;
-var Yi = (e) => Fi(Ni(Ri(e, 0n, Gi), 64)).reverse(), Xi = (e) => BigInt("0x" + Pi(Uint8Array.from(ji(e)).reverse())), Zi = (e, t) => {
+}, Ji = new qi(Ei, Di, 1n, A(Ei * Di)), Yi = new qi(0n, 1n, 1n, 0n);
+qi.BASE = Ji, qi.ZERO = Yi;
+var Xi = (e) => Ii(Pi(zi(e, 0n, Ki), 64)).reverse(), Zi = (e) => BigInt("0x" + Fi(Uint8Array.from(Mi(e)).reverse())), Qi = (e, t) => {
 	let n = e;
 	for (; t-- > 0;) n = j(n * n);
 	return n;
-}, Qi = (e) => {
-	let t = j(j(e * e) * e), n = j(Zi(j(Zi(t, 2) * t), 1) * e), r = j(Zi(n, 5) * n), i = j(Zi(r, 10) * r), a = j(Zi(i, 20) * i), o = j(Zi(a, 40) * a);
-	return j(Zi(j(Zi(j(Zi(j(Zi(o, 80) * o), 80) * o), 10) * r), 2) * e);
-}, $i = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, ea = (e, t) => {
-	let n = j(t * j(t * t)), r = j(e * j(n * Qi(j(e * j(j(n * n) * t))))), i = j(t * j(r * r)), a = r, o = j(r * $i), s = i === e, c = i === A(-e), l = i === A(-e * $i);
+}, $i = (e) => {
+	let t = j(j(e * e) * e), n = j(Qi(j(Qi(t, 2) * t), 1) * e), r = j(Qi(n, 5) * n), i = j(Qi(r, 10) * r), a = j(Qi(i, 20) * i), o = j(Qi(a, 40) * a);
+	return j(Qi(j(Qi(j(Qi(j(Qi(o, 80) * o), 80) * o), 10) * r), 2) * e);
+}, ea = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, ta = (e, t) => {
+	let n = j(t * j(t * t)), r = j(e * j(n * $i(j(e * j(j(n * n) * t))))), i = j(t * j(r * r)), a = r, o = j(r * ea), s = i === e, c = i === A(-e), l = i === A(-e * ea);
 	return s && (r = a), (c || l) && (r = o), (A(r) & 1n) == 1n && (r = A(-r)), {
 		isValid: s || c,
 		value: r
 	};
-}, ta = (e) => Bi(Xi(e)), na = (e) => {
-	let t = Mi(e), n = t.slice(0, 32);
+}, na = (e) => Vi(Zi(e)), ra = (e) => {
+	let t = Ni(e), n = t.slice(0, 32);
 	n[0] &= 248, n[31] &= 127, n[31] |= 64;
-	let r = t.slice(32), i = ta(n), a = qi.multiply(i);
+	let r = t.slice(32), i = na(n), a = Ji.multiply(i);
 	return {
 		head: n,
 		prefix: r,
@@ -3348,77 +3348,77 @@ var Yi = (e) => Fi(Ni(Ri(e, 0n, Gi), 64)).reverse(), Xi = (e) => BigInt("0x" + P
 		point: a,
 		pointBytes: a.toBytes()
 	};
-}, ra = (e) => Ui("sha512Async", ji(e, ki, "secretKey")).then(na), ia = (e) => ra(e).then((e) => e.pointBytes), aa = async (e) => e[1](await Ui("sha512Async", e[0])), oa = (e, t, n) => {
-	let { pointBytes: r, scalar: i } = e, a = ta(t), o = qi.multiply(a).toBytes();
-	return [Ii(o, r, n), (e) => {
-		let t = Bi(a + ta(e) * i);
-		return ji(Ii(o, Yi(t)), 64);
+}, ia = (e) => Wi("sha512Async", Mi(e, Ai, "secretKey")).then(ra), aa = (e) => ia(e).then((e) => e.pointBytes), oa = async (e) => e[1](await Wi("sha512Async", e[0])), sa = (e, t, n) => {
+	let { pointBytes: r, scalar: i } = e, a = na(t), o = Ji.multiply(a).toBytes();
+	return [Li(o, r, n), (e) => {
+		let t = Vi(a + na(e) * i);
+		return Mi(Li(o, Xi(t)), 64);
 	}];
-}, sa = async (e, t) => {
-	let n = Mi(e, "message"), r = await ra(t);
-	return aa(oa(r, await Ui("sha512Async", r.prefix, n), n));
-}, ca = (e) => {
+}, ca = async (e, t) => {
+	let n = Ni(e, "message"), r = await ia(t);
+	return oa(sa(r, await Wi("sha512Async", r.prefix, n), n));
+}, la = (e) => {
 	if (typeof e != "object" || !e) throw TypeError("expected valid options object");
 	return e.zip215 ?? !0;
-}, la = (e, t, n, r) => {
-	e = ji(e, 64, "signature"), t = ji(t, void 0, "message"), n = ji(n, ki, "publicKey");
-	let i = ca(r), a = e.subarray(0, ki), o = Xi(e.subarray(ki, 64)), s, c, l, u = Uint8Array.of(), d = !1;
+}, ua = (e, t, n, r) => {
+	e = Mi(e, 64, "signature"), t = Mi(t, void 0, "message"), n = Mi(n, Ai, "publicKey");
+	let i = la(r), a = e.subarray(0, Ai), o = Zi(e.subarray(Ai, 64)), s, c, l, u = Uint8Array.of(), d = !1;
 	try {
-		s = Ki.fromBytes(n, i), c = Ki.fromBytes(a, i), l = qi.multiply(o, !1), u = Ii(a, n, t), d = !0;
+		s = qi.fromBytes(n, i), c = qi.fromBytes(a, i), l = Ji.multiply(o, !1), u = Li(a, n, t), d = !0;
 	} catch {}
 	return [u, (e) => {
 		if (!d || !i && s.isSmallOrder()) return !1;
-		let t = ta(e);
+		let t = na(e);
 		return c.add(s.multiply(t, !1)).subtract(l).clearCofactor().is0();
 	}];
-}, ua = async (e, t, n, r = {}) => aa(la(e, t, n, r)), da = {
+}, da = async (e, t, n, r = {}) => oa(ua(e, t, n, r)), fa = {
 	sha512Async: async (e) => {
 		let t = globalThis?.crypto?.subtle;
 		if (!t) throw Error("crypto.subtle must be defined, consider polyfill");
-		return new Uint8Array(await t.digest("SHA-512", Ii(e)));
+		return new Uint8Array(await t.digest("SHA-512", Li(e)));
 	},
 	sha512: void 0
-}, fa = (e) => ji(e === void 0 ? Li() : e, ki, "seed"), pa = async (e) => {
-	let t = fa(e);
+}, pa = (e) => Mi(e === void 0 ? Ri() : e, Ai, "seed"), ma = async (e) => {
+	let t = pa(e);
 	return {
 		secretKey: t,
-		publicKey: await ia(t)
+		publicKey: await aa(t)
 	};
-}, ma = () => {
-	let e = [], t = qi, n;
+}, ha = () => {
+	let e = [], t = Ji, n;
 	for (let r = 0; r < 33; r++) {
 		n = t, e.push(n);
 		for (let r = 1; r < 128; r++) n = n.add(t), e.push(n);
 		t = n.double();
 	}
 	return e;
-}, ha = void 0, ga = (e, t) => {
+}, ga = void 0, _a = (e, t) => {
 	let n = t.negate();
 	return e ? n : t;
-}, _a = (e) => {
-	let t = ha ||= ma(), n = Ji, r = qi;
+}, va = (e) => {
+	let t = ga ||= ha(), n = Yi, r = Ji;
 	for (let i = 0; i < 33; i++) {
 		let a = Number(e & 255n);
 		e >>= 8n, a > 128 && (a -= 256, e += 1n);
 		let o = i * 128, s = o + Math.abs(a) - 1, c = i % 2 != 0, l = a < 0;
-		a === 0 ? r = r.add(ga(c, t[o])) : n = n.add(ga(l, t[s]));
+		a === 0 ? r = r.add(_a(c, t[o])) : n = n.add(_a(l, t[s]));
 	}
 	if (e !== 0n) throw Error("invalid wnaf");
 	return {
 		p: n,
 		f: r
 	};
-}, va = /* @__PURE__ */ n({ ed25519: () => ya }), ya = {
+}, ya = /* @__PURE__ */ n({ ed25519: () => ba }), ba = {
 	async keygen() {
-		let { publicKey: e, secretKey: t } = await pa();
+		let { publicKey: e, secretKey: t } = await ma();
 		return {
 			publicKey: e,
 			signKey: t
 		};
 	},
-	sign: (e, t) => sa(t, e),
-	verify: (e, t, n) => ua(n, t, e, { zip215: !1 })
-}, ba = (e) => e, xa = {
+	sign: (e, t) => ca(t, e),
+	verify: (e, t, n) => da(n, t, e, { zip215: !1 })
+}, xa = (e) => e, Sa = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -3427,22 +3427,22 @@ var Yi = (e) => Fi(Ni(Ri(e, 0n, Gi), 64)).reverse(), Xi = (e) => BigInt("0x" + P
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", ba(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, ba(t)));
+		let n = await crypto.subtle.importKey("pkcs8", xa(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, xa(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", ba(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, ba(n), ba(t));
+		let r = await crypto.subtle.importKey("raw", xa(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, xa(n), xa(t));
 	}
-}, Sa;
-async function Ca() {
-	let { publicKey: e, signKey: t } = await xa.keygen();
-	return xa.verify(e, e, await xa.sign(t, e));
-}
+}, Ca;
 async function wa() {
-	return Sa ??= Ca().catch(() => !1), await Sa ? xa : (await va).ed25519;
+	let { publicKey: e, signKey: t } = await Sa.keygen();
+	return Sa.verify(e, e, await Sa.sign(t, e));
 }
-var Ta = async (...e) => (await wa()).verify(...e), Ea = class extends or {
+async function Ta() {
+	return Ca ??= wa().catch(() => !1), await Ca ? Sa : (await ya).ed25519;
+}
+var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -3481,15 +3481,15 @@ var Ta = async (...e) => (await wa()).verify(...e), Ea = class extends or {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Gr);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Kr);
 	}
-}, Da = class {
+}, Oa = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: lr.Aes128Gcm
+			value: ur.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3508,15 +3508,15 @@ var Ta = async (...e) => (await wa()).verify(...e), Ea = class extends or {
 		});
 	}
 	createEncryptionContext(e) {
-		return new Ea(e);
+		return new Da(e);
 	}
-}, Oa = class extends Da {
+}, ka = class extends Oa {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: lr.Aes256Gcm
+			value: ur.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3534,13 +3534,13 @@ var Ta = async (...e) => (await wa()).verify(...e), Ea = class extends or {
 			value: 16
 		});
 	}
-}, ka = class {
+}, Aa = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: lr.ExportOnly
+			value: ur.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3559,21 +3559,21 @@ var Ta = async (...e) => (await wa()).verify(...e), Ea = class extends or {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new nr("Export only");
+		throw new rr("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Aa() {
+function ja() {
 	return new Promise((e, t) => {
-		t(new nr("Not supported"));
+		t(new rr("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var ja = new Uint8Array([
+var Ma = new Uint8Array([
 	115,
 	101,
 	99
-]), Ma = class {
+]), Na = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -3593,21 +3593,21 @@ var ja = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await Aa();
+		return await ja();
 	}
 	async open(e, t) {
-		return await Aa();
+		return await ja();
 	}
 	async export(e, t) {
 		let n = k(e);
-		if (n.byteLength > 8192) throw new Kn("Too long exporter context");
+		if (n.byteLength > 8192) throw new qn("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, ja, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, Ma, new Uint8Array(n), t);
 		} catch (e) {
-			throw new Zn(e);
+			throw new Qn(e);
 		}
 	}
-}, Na = class extends Ma {}, Pa = class extends Ma {
+}, Pa = class extends Na {}, Fa = class extends Na {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -3616,7 +3616,7 @@ var ja = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, Fa = class extends Ma {
+}, Ia = class extends Na {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -3653,53 +3653,86 @@ var ja = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = gr(e.seq, e.baseNonce.byteLength);
-		return Sr(e.baseNonce, t).buffer;
+		let t = _r(e.seq, e.baseNonce.byteLength);
+		return Cr(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new er("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new tr("Message limit reached");
 		e.seq += 1;
 	}
-}, Ia = function(e, t, n, r) {
+}, La = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, La = function(e, t, n, r, i) {
+}, Ra = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Ra, za = class {
+}, za, Ba = class {
 	constructor() {
-		Ra.set(this, Promise.resolve());
+		za.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = Ia(this, Ra, "f");
-		return La(this, Ra, t, "f"), await n, e;
+		}), n = La(this, za, "f");
+		return Ra(this, za, t, "f"), await n, e;
 	}
 };
-Ra = /* @__PURE__ */ new WeakMap();
+za = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var Ba = function(e, t, n, r) {
+var Va = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Va = function(e, t, n, r, i) {
+}, Ha = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Ha, Ua = class extends Fa {
+}, Ua, Wa = class extends Ia {
 	constructor() {
-		super(...arguments), Ha.set(this, void 0);
+		super(...arguments), Ua.set(this, void 0);
 	}
 	async open(e, t = O.buffer) {
-		Va(this, Ha, Ba(this, Ha, "f") ?? new za(), "f");
-		let n = await Ba(this, Ha, "f").lock(), r;
+		Ha(this, Ua, Va(this, Ua, "f") ?? new Ba(), "f");
+		let n = await Va(this, Ua, "f").lock(), r;
 		try {
 			r = await this._ctx.key.open(this.computeNonce(this._ctx), k(e), k(t));
+		} catch (e) {
+			throw new er(e);
+		} finally {
+			n();
+		}
+		return this.incrementSeq(this._ctx), r;
+	}
+};
+Ua = /* @__PURE__ */ new WeakMap();
+// node_modules/@hpke/core/esm/src/senderContext.js
+var Ga = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, Ka = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, qa, Ja = class extends Ia {
+	constructor(e, t, n, r) {
+		super(e, t, n), Object.defineProperty(this, "enc", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), qa.set(this, void 0), this.enc = r;
+	}
+	async seal(e, t = O.buffer) {
+		Ka(this, qa, Ga(this, qa, "f") ?? new Ba(), "f");
+		let n = await Ga(this, qa, "f").lock(), r;
+		try {
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), k(e), k(t));
 		} catch (e) {
 			throw new $n(e);
 		} finally {
@@ -3708,42 +3741,9 @@ var Ba = function(e, t, n, r) {
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-Ha = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/senderContext.js
-var Wa = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ga = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Ka, qa = class extends Fa {
-	constructor(e, t, n, r) {
-		super(e, t, n), Object.defineProperty(this, "enc", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), Ka.set(this, void 0), this.enc = r;
-	}
-	async seal(e, t = O.buffer) {
-		Ga(this, Ka, Wa(this, Ka, "f") ?? new za(), "f");
-		let n = await Wa(this, Ka, "f").lock(), r;
-		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), k(e), k(t));
-		} catch (e) {
-			throw new Qn(e);
-		} finally {
-			n();
-		}
-		return this.incrementSeq(this._ctx), r;
-	}
-};
-Ka = /* @__PURE__ */ new WeakMap();
+qa = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var Ja = new Uint8Array([
+var Ya = new Uint8Array([
 	98,
 	97,
 	115,
@@ -3754,11 +3754,11 @@ var Ja = new Uint8Array([
 	110,
 	99,
 	101
-]), Ya = new Uint8Array([
+]), Xa = new Uint8Array([
 	101,
 	120,
 	112
-]), Xa = new Uint8Array([
+]), Za = new Uint8Array([
 	105,
 	110,
 	102,
@@ -3768,11 +3768,11 @@ var Ja = new Uint8Array([
 	97,
 	115,
 	104
-]), Za = new Uint8Array([
+]), Qa = new Uint8Array([
 	107,
 	101,
 	121
-]), Qa = new Uint8Array([
+]), $a = new Uint8Array([
 	112,
 	115,
 	107,
@@ -3784,14 +3784,14 @@ var Ja = new Uint8Array([
 	97,
 	115,
 	104
-]), $a = new Uint8Array([
+]), eo = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), eo = new Uint8Array([
+]), to = new Uint8Array([
 	72,
 	80,
 	75,
@@ -3802,7 +3802,7 @@ var Ja = new Uint8Array([
 	0,
 	0,
 	0
-]), to = class extends or {
+]), no = class extends sr {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -3824,10 +3824,10 @@ var Ja = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new Kn("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new Kn("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Kn("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(eo), this._suiteId.set(gr(this._kem.id, 2), 4), this._suiteId.set(gr(this._kdf.id, 2), 6), this._suiteId.set(gr(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new qn("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new qn("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new qn("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(to), this._suiteId.set(_r(this._kem.id, 2), 4), this._suiteId.set(_r(this._kdf.id, 2), 6), this._suiteId.set(_r(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -3841,12 +3841,12 @@ var Ja = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? sr.Base : sr.Auth : e.senderKey === void 0 ? sr.Psk : sr.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? cr.Base : cr.Auth : e.senderKey === void 0 ? cr.Psk : cr.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? sr.Base : sr.Auth : e.senderPublicKey === void 0 ? sr.Psk : sr.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? cr.Base : cr.Auth : e.senderPublicKey === void 0 ? cr.Psk : cr.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
 	async seal(e, t, n = O.buffer) {
 		let r = await this.createSenderContext(e);
@@ -3859,14 +3859,14 @@ var Ja = new Uint8Array([
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? O : wr(n.psk.id), i = await this._kdf.labeledExtract(O, Qa, r), a = n.info === void 0 ? O : wr(n.info), o = await this._kdf.labeledExtract(O, Xa, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? O : Tr(n.psk.id), i = await this._kdf.labeledExtract(O, $a, r), a = n.info === void 0 ? O : Tr(n.info), o = await this._kdf.labeledExtract(O, Za, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? O : wr(n.psk.key), l = this._kdf.buildLabeledIkm($a, c), u = this._kdf.buildLabeledInfo(Ya, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === lr.ExportOnly) return {
+		let c = n.psk === void 0 ? O : Tr(n.psk.key), l = this._kdf.buildLabeledIkm(eo, c), u = this._kdf.buildLabeledInfo(Xa, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === ur.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(Za, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Ja, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(Qa, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Ya, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -3877,28 +3877,28 @@ var Ja = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new Pa(this._api, this._kdf, i.exporterSecret, n) : new qa(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new Fa(this._api, this._kdf, i.exporterSecret, n) : new Ja(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new Na(this._api, this._kdf, r.exporterSecret) : new Ua(this._api, this._kdf, r);
+		return r.key === void 0 ? new Pa(this._api, this._kdf, r.exporterSecret) : new Wa(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Kn("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new qn("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new Kn("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new Kn("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new Kn("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new qn("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new qn("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new qn("Too long psk.id");
 		}
 	}
-}, no = class extends kr {
+}, ro = class extends Ar {
 	constructor() {
-		let e = new Er(), t = new Hr(cr.DhkemP256HkdfSha256, e);
-		super(cr.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new Dr(), t = new Ur(lr.DhkemP256HkdfSha256, e);
+		super(lr.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: cr.DhkemP256HkdfSha256
+			value: lr.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3921,7 +3921,7 @@ var Ja = new Uint8Array([
 			value: 32
 		});
 	}
-}, ro = class extends to {}, io = class extends no {}, ao = class extends Er {}, oo = "X25519", so = new Uint8Array([
+}, io = class extends no {}, ao = class extends ro {}, oo = class extends Dr {}, so = "X25519", co = new Uint8Array([
 	48,
 	46,
 	2,
@@ -3938,10 +3938,10 @@ var Ja = new Uint8Array([
 	34,
 	4,
 	32
-]), co = /* @__PURE__ */ (() => {
+]), lo = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), lo = class extends or {
+})(), uo = class extends sr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -3973,14 +3973,14 @@ var Ja = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: oo }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = so;
+		}), this._alg = { name: so }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = co;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new qn(e);
+			throw new Jn(e);
 		}
 	}
 	async deserializePublicKey(e) {
@@ -3988,7 +3988,7 @@ var Ja = new Uint8Array([
 		try {
 			return await this._importRawKey(k(e), !0);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -3996,9 +3996,9 @@ var Ja = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return vr(t.d).buffer;
+			return yr(t.d).buffer;
 		} catch (e) {
-			throw new qn(e);
+			throw new Jn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
@@ -4006,7 +4006,7 @@ var Ja = new Uint8Array([
 		try {
 			return await this._importRawKey(k(e), !1);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -4016,27 +4016,27 @@ var Ja = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(oo, !0, Ar);
+			return await this._api.generateKey(so, !0, jr);
 		} catch (e) {
-			throw new nr(e);
+			throw new rr(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = k(e), n = await this._hkdf.labeledExtract(O, jr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Mr, O, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = k(e), n = await this._hkdf.labeledExtract(O, Mr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Nr, O, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new tr(e);
+			throw new nr(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -4046,13 +4046,13 @@ var Ja = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", co.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: oo,
+				let t = await this._api.importKey("raw", lo.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: so,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new Jn(e);
+				throw new Yn(e);
 			}
 		}
 	}
@@ -4060,11 +4060,11 @@ var Ja = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: oo,
+				name: so,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new qn(e);
+			throw new Jn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -4074,26 +4074,26 @@ var Ja = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== oo) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== so) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Ar);
+		return await this._api.importKey("jwk", e, this._alg, !0, jr);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Ar);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, jr);
 	}
-}, uo = class extends kr {
+}, fo = class extends Ar {
 	constructor() {
-		let e = new Er();
-		super(cr.DhkemX25519HkdfSha256, new lo(e), e), Object.defineProperty(this, "id", {
+		let e = new Dr();
+		super(lr.DhkemX25519HkdfSha256, new uo(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: cr.DhkemX25519HkdfSha256
+			value: lr.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -4125,19 +4125,19 @@ function M(e) {
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function fo(e) {
+function po(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function po(e) {
+function mo(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function mo(e) {
+function ho(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -4145,38 +4145,38 @@ function mo(e) {
 		return n;
 	}
 }
-function ho(e, t) {
+function go(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function go(e) {
+function _o(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function _o(e, t) {
+function vo(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, fo(n));
+			let r = await e.digest(t, po(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await vo(n, t), fo(r));
+			let i = await e.sign("HMAC", await yo(n, t), po(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await vo(n, t), fo(r), fo(i));
+			return e.verify("HMAC", await yo(n, t), po(r), po(i));
 		}
 	};
 }
-function vo(e, t) {
-	return crypto.subtle.importKey("raw", fo(e), {
+function yo(e, t) {
+	return crypto.subtle.importKey("raw", po(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function yo(e) {
+function bo(e) {
 	return {
 		async extract(t, n) {
 			let r = await e.extract(M(t), M(n));
@@ -4190,39 +4190,39 @@ function yo(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var bo = { randomBytes(e) {
+var xo = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, xo = class extends Error {
+} }, So = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, N = class extends xo {
+}, N = class extends So {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, So = class extends xo {
+}, Co = class extends So {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, Co = class extends xo {
+}, wo = class extends So {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, wo = class extends xo {
+}, To = class extends So {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, To = class extends xo {
+}, Eo = class extends So {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, P = class extends xo {
+}, P = class extends So {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function Eo(e, t, n) {
+async function Do(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
@@ -4233,7 +4233,7 @@ async function Eo(e, t, n) {
 				}, M(r), a ? M(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new To(`${e}`);
+				throw new Eo(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
@@ -4265,22 +4265,22 @@ async function Eo(e, t, n) {
 				});
 				return new Uint8Array(await o.export(M(t), i));
 			} catch (e) {
-				throw new To(`${e}`);
+				throw new Eo(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Do(t) : t;
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Oo(t) : t;
 				return await n.kem.deserializePrivateKey(M(r));
 			} catch (e) {
-				throw new To(`${e}`);
+				throw new Eo(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
 				return await n.kem.deserializePublicKey(M(e));
 			} catch (e) {
-				throw new To(`${e}`);
+				throw new Eo(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -4296,7 +4296,7 @@ async function Eo(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new To(`${e}`);
+				throw new Eo(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
@@ -4317,34 +4317,34 @@ async function Eo(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function Do(e) {
+function Oo(e) {
 	let t = 66 - e.byteLength;
-	return ho(new Uint8Array(t), e);
+	return go(new Uint8Array(t), e);
 }
 // src/lib/e2ee/suite.ts
-var Oo = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", ko = (e) => e, Ao = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", ko(t), "AES-GCM", !1, [e]), o = {
+var ko = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Ao = (e) => e, jo = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", Ao(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: ko(n),
-		additionalData: ko(r)
+		iv: Ao(n),
+		additionalData: Ao(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, ko(i)));
-}, jo = {
-	encrypt: Ao("encrypt"),
-	decrypt: Ao("decrypt")
-}, Mo = y(v("HPKE-v1KEM"), b(32, 2));
-function No(e) {
+	return new Uint8Array(await crypto.subtle[e](o, a, Ao(i)));
+}, Mo = {
+	encrypt: jo("encrypt"),
+	decrypt: jo("decrypt")
+}, No = y(v("HPKE-v1KEM"), b(32, 2));
+function Po(e) {
 	let t = /* @__PURE__ */ new WeakMap();
 	return {
 		...e,
 		async deriveKeyPair(n) {
-			let r = await e.deriveKeyPair(n), i = y(Mo, v("dkp_prk"), n);
+			let r = await e.deriveKeyPair(n), i = y(No, v("dkp_prk"), n);
 			return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
 		},
 		async exportPrivateKey(n) {
 			let r = t.get(n);
 			if (!r) return e.exportPrivateKey(n);
-			let i = y(b(32, 2), Mo, v("sk"));
+			let i = y(b(32, 2), No, v("sk"));
 			return new Uint8Array(await crypto.subtle.deriveBits({
 				name: "HKDF",
 				hash: "SHA-256",
@@ -4354,66 +4354,66 @@ function No(e) {
 		}
 	};
 }
-var Po = {
-	createKem: () => new uo(),
+var Fo = {
+	createKem: () => new fo(),
 	async derivePublicKey(e) {
-		let t = new uo(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
+		let t = new fo(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
 		return new Uint8Array(await crypto.subtle.deriveBits({
 			name: "X25519",
 			public: n
 		}, await t.deserializePrivateKey(e), 256));
 	}
-}, Fo;
-async function Io() {
-	let e = Po.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await Po.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
+}, Io;
+async function Lo() {
+	let e = Fo.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await Fo.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
 	return await e.deriveKeyPair(r), r.join() === new Uint8Array(await e.serializePublicKey(n)).join();
 }
-async function Lo() {
-	return Fo ??= Io().catch(() => !1), await Fo ? Po : vi;
-}
 async function Ro() {
-	let [e, t] = await Promise.all([Lo(), wa()]), n = new ro({
+	return Io ??= Lo().catch(() => !1), await Io ? Fo : yi;
+}
+async function zo() {
+	let [e, t] = await Promise.all([Ro(), Ta()]), n = new io({
 		kem: e.createKem(),
-		kdf: new ao(),
-		aead: new Da()
+		kdf: new oo(),
+		aead: new Oa()
 	});
 	return {
-		name: Oo,
-		kdf: yo(new ao()),
-		hash: _o(crypto.subtle, "SHA-256"),
-		hpke: No(await Eo({
+		name: ko,
+		kdf: bo(new oo()),
+		hash: vo(crypto.subtle, "SHA-256"),
+		hpke: Po(await Do({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, jo, n)),
+		}, Mo, n)),
 		signature: t,
-		rng: bo
+		rng: xo
 	};
 }
-async function zo(e) {
-	return (await Lo()).derivePublicKey(e);
+async function Bo(e) {
+	return (await Ro()).derivePublicKey(e);
 }
 // src/lib/e2ee/chatkeys.ts
-var Bo = 16, Vo = 12, Ho = 1024, Uo = /* @__PURE__ */ new Uint8Array();
-async function Wo(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Vo));
-	return y(r, await jo.encrypt(e, r, t, n));
+var Vo = 16, Ho = 12, Uo = 1024, Wo = /* @__PURE__ */ new Uint8Array();
+async function Go(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Ho));
+	return y(r, await Mo.encrypt(e, r, t, n));
 }
-var Go = class {
+var Ko = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Ho) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Uo) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await Wo(e, Uo, t);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await Go(e, Wo, t);
 		return t.fill(0), C(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new E(w(t)), i = await jo.decrypt(e, r.take(Vo), Uo, r.take(r.left));
+		let r = new E(w(t)), i = await Mo.decrypt(e, r.take(Ho), Wo, r.take(r.left));
 		for (let e = new E(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(Bo)];
+			let [t, r] = [e.integer(4), e.take(Vo)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -4422,12 +4422,12 @@ var Go = class {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return C(y(i, await Wo(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return C(y(i, await Go(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new E(w(t)), r = n.integer(4), i = n.take(Vo), a = this.keys.get(r);
+		let n = new E(w(t)), r = n.integer(4), i = n.take(Ho), a = this.keys.get(r);
 		return a ? {
-			fields: jt(await jo.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			fields: jt(await Mo.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
 			nonce: re(i)
 		} : null;
 	}
@@ -4453,7 +4453,7 @@ var Go = class {
 	permitted: 160,
 	excluded: 161
 };
-function Ko(e) {
+function qo(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -4472,67 +4472,67 @@ function Ko(e) {
 	return t;
 }
 function I(e, t) {
-	return Ko(qo(e, t));
+	return qo(Jo(e, t));
 }
-function qo(e, t) {
+function Jo(e, t) {
 	if (e?.tag !== t) throw T();
 	return e.content;
 }
-function Jo(e) {
+function Yo(e) {
 	let t = [], n = 0;
-	for (let r of qo(e, F.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of Jo(e, F.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var Yo = (e) => String.fromCharCode(...e);
-function Xo(e) {
-	let t = Yo(qo(e, e?.tag === F.time ? F.time : F.utcTime)), n = e?.tag === F.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var Xo = (e) => String.fromCharCode(...e);
+function Zo(e) {
+	let t = Xo(Jo(e, e?.tag === F.time ? F.time : F.utcTime)), n = e?.tag === F.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw T();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function Zo(e) {
+function Qo(e) {
 	if (e.length === 0 || e[0] >= 128) throw T();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
-var Qo = [
+var $o = [
 	F.email,
 	F.dns,
 	F.uri,
 	F.address
 ];
-function $o(e, t) {
+function es(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== F.address && !es(t) ? !1 : (r.length === 0 || r.some((e) => ts(t, e))) && !n.some((e) => !e.permitted && ts(t, e));
+	return t.tag !== F.address && !ts(t) ? !1 : (r.length === 0 || r.some((e) => ns(t, e))) && !n.some((e) => !e.permitted && ns(t, e));
 }
-function es(e) {
-	let t = Yo(e.content).toLowerCase(), n = e.tag === F.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === F.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === F.uri && /^[\d.]+$/.test(n ?? "");
+function ts(e) {
+	let t = Xo(e.content).toLowerCase(), n = e.tag === F.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === F.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === F.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function ts(e, { permitted: t, base: n }) {
+function ns(e, { permitted: t, base: n }) {
 	if (e.tag === F.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = es(e), i = Yo(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === F.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === F.email && a >= 0) return r === o && Yo(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = ts(e), i = Xo(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === F.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === F.email && a >= 0) return r === o && Xo(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var ns = "2.5.29.32.0";
-function rs(e) {
+var rs = "2.5.29.32.0";
+function is(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [ns];
+	], i = [rs];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== ns && (i.includes(e) || i.includes(ns)));
-		if (o.asserted.includes(ns) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === ns || e.subject === ns)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(ns)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== rs && (i.includes(e) || i.includes(rs)));
+		if (o.asserted.includes(rs) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === rs || e.subject === rs)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(rs)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -4540,23 +4540,23 @@ function rs(e) {
 	return !0;
 }
 // src/lib/account/signature.ts
-var { subtle: is } = crypto, as = 1024, os = {
+var { subtle: as } = crypto, os = 1024, ss = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, ss = {
+}, cs = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, cs = {
+}, ls = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, ls = {
+}, us = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, us = {
+}, ds = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -4583,19 +4583,19 @@ var { subtle: is } = crypto, as = 1024, os = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function ds(e) {
+function fs(e) {
 	if (!e) throw T();
 	let [t, n] = I(e, F.sequence), [r, i] = I(t, F.sequence), a;
-	switch (Jo(r)) {
+	switch (Yo(r)) {
 		case "1.2.840.10045.2.1":
-			a = os[Jo(i)];
+			a = ss[Yo(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = I(Ko(qo(n, F.bits).slice(1))[0], F.sequence);
-			fs(qo(e, F.integer)) >= as && (a = "RSA");
+			let [e] = I(qo(Jo(n, F.bits).slice(1))[0], F.sequence);
+			ps(Jo(e, F.integer)) >= os && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -4603,15 +4603,15 @@ function ds(e) {
 		kind: a
 	} : null;
 }
-function fs(e) {
+function ps(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function ps(e) {
-	let [t, n] = I(e, F.sequence);
-	return Jo(t) === "1.2.840.113549.1.1.10" ? ms(n) : us[Jo(t)] ?? null;
-}
 function ms(e) {
+	let [t, n] = I(e, F.sequence);
+	return Yo(t) === "1.2.840.113549.1.1.10" ? hs(n) : ds[Yo(t)] ?? null;
+}
+function hs(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
@@ -4619,51 +4619,51 @@ function ms(e) {
 		163
 	].map((t) => {
 		let n = I(e, F.sequence).find((e) => e.tag === t);
-		return n && Ko(n.content)[0];
+		return n && qo(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => cs[Jo(I(e, F.sequence)[0])], [o, s] = I(n, F.sequence), c = a(t);
-	return !c || Jo(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Zo(qo(r, F.integer)) === ls[c] ? {
+	let a = (e) => ls[Yo(I(e, F.sequence)[0])], [o, s] = I(n, F.sequence), c = a(t);
+	return !c || Yo(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Qo(Jo(r, F.integer)) === us[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function hs(e, t) {
+function gs(e, t) {
 	let n = new Uint8Array(2 * t);
-	return I(Ko(e)[0], F.sequence).forEach((e, r) => {
-		let i = qo(e, F.integer), a = i.slice(+(i[0] === 0));
+	return I(qo(e)[0], F.sequence).forEach((e, r) => {
+		let i = Jo(e, F.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw T();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function gs({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => is.importKey("spki", e, t, !1, ["verify"]);
+async function _s({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => as.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && e.length === 44 && Ta(e.slice(12), r, i);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && is.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && e.length === 44 && Ea(e.slice(12), r, i);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && as.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), hs(i, ss[t]), r);
-		default: return t === "RSA" && is.verify({
+		}), gs(i, cs[t]), r);
+		default: return t === "RSA" && as.verify({
 			name: n.name,
-			saltLength: ls[n.hash]
+			saltLength: us[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/lib/account/certificate.ts
-var _s = 100;
-function vs(e, t, n) {
+var vs = 100;
+function ys(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
-			let e = qo(t, F.bits).slice(1);
+			let e = Jo(t, F.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = I(t, F.sequence).filter((e) => Qo.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = I(t, F.sequence).filter((e) => $o.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of I(t, F.sequence)) e.tag === F.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Zo(qo(e, F.integer));
+			for (let e of I(t, F.sequence)) e.tag === F.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Qo(Jo(e, F.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = I(t, F.sequence).flatMap((e) => Ko(e.content).map((t) => {
+			let e = I(t, F.sequence).flatMap((e) => qo(e.content).map((t) => {
 				let [n] = I(t, F.sequence);
 				if (!n || e.tag !== F.permitted && e.tag !== F.excluded) throw T();
 				return {
@@ -4671,26 +4671,26 @@ function vs(e, t, n) {
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => Qo.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => $o.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = I(t, F.sequence).map((e) => Jo(I(e, F.sequence)[0])), !0;
+		case "2.5.29.32": return n.policies.asserted = I(t, F.sequence).map((e) => Yo(I(e, F.sequence)[0])), !0;
 		case "2.5.29.33": return n.policies.mappings = I(t, F.sequence).map((e) => {
 			let [t, n] = I(e, F.sequence);
 			return {
-				issuer: Jo(t),
-				subject: Jo(n)
+				issuer: Yo(t),
+				subject: Yo(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of I(t, F.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Zo(e.content);
+			for (let e of I(t, F.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Qo(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = I(t, F.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Jo(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = Zo(qo(t, F.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = I(t, F.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Yo(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = Qo(Jo(t, F.integer)), !0;
 		default: return !1;
 	}
 }
-function ys(e) {
+function bs(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -4708,36 +4708,36 @@ function ys(e) {
 		}
 	}, n = /* @__PURE__ */ new Set();
 	for (let r of e ? I(I(e, F.extensions)[0], F.sequence) : []) {
-		let [e, ...i] = I(r, F.sequence), a = Jo(e);
+		let [e, ...i] = I(r, F.sequence), a = Yo(e);
 		if (n.has(a)) throw T();
 		n.add(a);
-		let o = i[0]?.tag === F.boolean && i[0].content[0] !== 0, s = qo(i.at(-1), F.octets), c = a.startsWith("2.5.29.") && vs(a, Ko(s)[0], t);
+		let o = i[0]?.tag === F.boolean && i[0].content[0] !== 0, s = Jo(i.at(-1), F.octets), c = a.startsWith("2.5.29.") && ys(a, qo(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function bs(e) {
-	let t = Ko(e), [n, r, i] = I(t[0], F.sequence), a = I(n, F.sequence), o = a[0]?.tag === F.version ? Zo(qo(I(a.shift(), F.version)[0], F.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !S(qo(r, F.sequence), qo(c, F.sequence))) throw T();
-	Zo(qo(s, F.integer));
-	let [m, h] = I(u, F.sequence), g = ys(o === 3 ? p.find((e) => e.tag === F.extensions) : void 0);
+function xs(e) {
+	let t = qo(e), [n, r, i] = I(t[0], F.sequence), a = I(n, F.sequence), o = a[0]?.tag === F.version ? Qo(Jo(I(a.shift(), F.version)[0], F.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !S(Jo(r, F.sequence), Jo(c, F.sequence))) throw T();
+	Qo(Jo(s, F.integer));
+	let [m, h] = I(u, F.sequence), g = bs(o === 3 ? p.find((e) => e.tag === F.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === F.dns).map((e) => Yo(e.content)),
-		from: Xo(m),
-		until: Xo(h),
-		publicKey: ds(f),
+		names: g.altNames.filter((e) => e.tag === F.dns).map((e) => Xo(e.content)),
+		from: Zo(m),
+		until: Zo(h),
+		publicKey: fs(f),
 		issuer: l.whole,
 		subject: d.whole,
 		selfIssued: S(l.whole, d.whole),
 		signed: n.whole,
-		scheme: ps(r),
-		signature: qo(i, F.bits).slice(1)
+		scheme: ms(r),
+		signature: Jo(i, F.bits).slice(1)
 	};
 }
-var xs = {
+var Ss = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -4752,59 +4752,59 @@ var xs = {
 		hash: "SHA-256"
 	}
 };
-async function Ss({ publicKey: e }, t, n) {
-	let r = e && xs[e.kind];
-	return e && r ? gs(e, r, t, n) : !1;
+async function Cs({ publicKey: e }, t, n) {
+	let r = e && Ss[e.kind];
+	return e && r ? _s(e, r, t, n) : !1;
 }
-function Cs(e, t) {
+function ws(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function ws(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => $o(t.subtrees, e))) && (!n || rs(e));
+function Ts(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => es(t.subtrees, e))) && (!n || is(e));
 }
-async function Ts(e, t, n) {
-	let [r, ...i] = e.map(bs);
-	if (!r || !Cs(r, n)) return null;
+async function Es(e, t, n) {
+	let [r, ...i] = e.map(xs);
+	if (!r || !ws(r, n)) return null;
 	if (t.some((e) => S(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [bs(e)];
+			return [xs(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => Cs(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => ws(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > _s || !ws(e, l, o)) && await gs(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > vs || !Ts(e, l, o)) && await _s(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var Es = new Oa(), Ds = new ka();
-async function Os(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await js(e, t, a, i).createSenderContext({
-		recipientPublicKey: As,
+var Ds = new ka(), Os = new Aa();
+async function ks(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await Ms(e, t, a, i).createSenderContext({
+		recipientPublicKey: js,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: Ms(o)
+		context: Ns(o)
 	};
 }
-async function ks(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await js(e, t, a, r).createRecipientContext({
-		recipientKey: As,
+async function As(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await Ms(e, t, a, r).createRecipientContext({
+		recipientKey: js,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), Ms(o);
+	return a.fill(0), Ns(o);
 }
-var As = {};
-function js({ id: e }, t, n, r) {
-	return new ro({
+var js = {};
+function Ms({ id: e }, t, n, r) {
+	return new io({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -4813,11 +4813,11 @@ function js({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new ao(),
+		kdf: new oo(),
 		aead: t
 	});
 }
-function Ms(e) {
+function Ns(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -4825,82 +4825,82 @@ function Ms(e) {
 	};
 }
 // node_modules/@noble/hashes/_u64.js
-var Ns = /* @__PURE__ */ BigInt(2 ** 32 - 1), Ps = /* @__PURE__ */ BigInt(32);
-function Fs(e, t = !1) {
+var Ps = /* @__PURE__ */ BigInt(2 ** 32 - 1), Fs = /* @__PURE__ */ BigInt(32);
+function Is(e, t = !1) {
 	return t ? {
-		h: Number(e & Ns),
-		l: Number(e >> Ps & Ns)
+		h: Number(e & Ps),
+		l: Number(e >> Fs & Ps)
 	} : {
-		h: Number(e >> Ps & Ns) | 0,
-		l: Number(e & Ns) | 0
+		h: Number(e >> Fs & Ps) | 0,
+		l: Number(e & Ps) | 0
 	};
 }
-function Is(e, t = !1) {
+function Ls(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Fs(e[a], t);
+		let { h: n, l: o } = Is(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var Ls = (e, t, n) => e << n | t >>> 32 - n, Rs = (e, t, n) => t << n | e >>> 32 - n, zs = (e, t, n) => t << n - 32 | e >>> 64 - n, Bs = (e, t, n) => e << n - 32 | t >>> 64 - n;
+var Rs = (e, t, n) => e << n | t >>> 32 - n, zs = (e, t, n) => t << n | e >>> 32 - n, Bs = (e, t, n) => t << n - 32 | e >>> 64 - n, Vs = (e, t, n) => e << n - 32 | t >>> 64 - n;
 // node_modules/@noble/hashes/utils.js
-function Vs(e) {
+function Hs(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Hs(e, t = "") {
+function Us(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function Us(e, t, n = "") {
-	let r = Vs(e), i = e?.length, a = t !== void 0;
+function Ws(e, t, n = "") {
+	let r = Hs(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Ws(e) {
+function Gs(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	Hs(e.outputLen), Hs(e.blockLen);
+	Us(e.outputLen), Us(e.blockLen);
 }
-function Gs(e, t = !0) {
+function Ks(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function Ks(e, t) {
-	Us(e, void 0, "digestInto() output");
+function qs(e, t) {
+	Ws(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function qs(e) {
+function Js(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function Js(...e) {
+function Ys(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function Ys(e) {
+function Xs(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function Xs(e, t) {
+function Zs(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var Zs = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Qs(e) {
+var Qs = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function $s(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function $s(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Qs(e[t]);
+function ec(e) {
+	for (let t = 0; t < e.length; t++) e[t] = $s(e[t]);
 	return e;
 }
-var ec = Zs ? (e) => e : $s;
-function tc(e, t = {}) {
+var tc = Qs ? (e) => e : ec;
+function nc(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var nc = (e) => ({ oid: Uint8Array.from([
+var rc = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -4912,36 +4912,36 @@ var nc = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), rc = BigInt(0), ic = BigInt(1), ac = BigInt(2), oc = BigInt(7), sc = BigInt(256), cc = BigInt(113), lc = [], uc = [], dc = [];
-for (let e = 0, t = ic, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], lc.push(2 * (5 * r + n)), uc.push((e + 1) * (e + 2) / 2 % 64);
-	let i = rc;
-	for (let e = 0; e < 7; e++) t = (t << ic ^ (t >> oc) * cc) % sc, t & ac && (i ^= ic << (ic << BigInt(e)) - ic);
-	dc.push(i);
+]) }), ic = BigInt(0), ac = BigInt(1), oc = BigInt(2), sc = BigInt(7), cc = BigInt(256), lc = BigInt(113), uc = [], dc = [], fc = [];
+for (let e = 0, t = ac, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], uc.push(2 * (5 * r + n)), dc.push((e + 1) * (e + 2) / 2 % 64);
+	let i = ic;
+	for (let e = 0; e < 7; e++) t = (t << ac ^ (t >> sc) * lc) % cc, t & oc && (i ^= ac << (ac << BigInt(e)) - ac);
+	fc.push(i);
 }
-var fc = Is(dc, !0), pc = fc[0], mc = fc[1], hc = (e, t, n) => n > 32 ? zs(e, t, n) : Ls(e, t, n), gc = (e, t, n) => n > 32 ? Bs(e, t, n) : Rs(e, t, n);
-function _c(e, t = 24) {
+var pc = Ls(fc, !0), mc = pc[0], hc = pc[1], gc = (e, t, n) => n > 32 ? Bs(e, t, n) : Rs(e, t, n), _c = (e, t, n) => n > 32 ? Vs(e, t, n) : zs(e, t, n);
+function vc(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = hc(a, o, 1) ^ n[r], c = gc(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = gc(a, o, 1) ^ n[r], c = _c(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = uc[n], a = hc(t, i, r), o = gc(t, i, r), s = lc[n];
+			let r = dc[n], a = gc(t, i, r), o = _c(t, i, r), s = uc[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= pc[r], e[1] ^= mc[r];
+		e[0] ^= mc[r], e[1] ^= hc[r];
 	}
-	Js(n);
+	Ys(n);
 }
-var vc = class e {
+var yc = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -4954,17 +4954,17 @@ var vc = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Hs(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = qs(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Us(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Js(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		ec(this.state32), _c(this.state32, this.rounds), ec(this.state32), this.posOut = 0, this.pos = 0;
+		tc(this.state32), vc(this.state32, this.rounds), tc(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Gs(this), Us(e);
+		Ks(this), Ws(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -4980,7 +4980,7 @@ var vc = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Gs(this, !1), Us(e), this.finish();
+		Ks(this, !1), Ws(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -4994,51 +4994,51 @@ var vc = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return Hs(e), this.xofInto(new Uint8Array(e));
+		return Us(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (Ks(e, this), this.finished) throw Error("digest() was already called");
+		if (qs(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, Js(this.state);
+		this.destroyed = !0, Ys(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, yc = /* @__PURE__ */ ((e, t, n, r = {}) => tc(() => new vc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ nc(8)), { subtle: bc } = crypto, xc = bc, Sc = { name: "ML-KEM-768" }, Cc = "raw-public", wc = async (e, t) => new Uint8Array(await bc.deriveBits({
+}, bc = /* @__PURE__ */ ((e, t, n, r = {}) => nc(() => new yc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ rc(8)), { subtle: xc } = crypto, Sc = xc, Cc = { name: "ML-KEM-768" }, wc = "raw-public", Tc = async (e, t) => new Uint8Array(await xc.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), Tc = async (e, t = "raw") => new Uint8Array(await bc.exportKey(t, e)), Ec = new io(), Dc = {
+}, e, 256)), Ec = async (e, t = "raw") => new Uint8Array(await xc.exportKey(t, e)), Dc = new ao(), Oc = {
 	id: 16,
 	async generate() {
-		let e = await bc.generateKey({
+		let e = await xc.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return Oc(e.privateKey, await Tc(e.publicKey));
+		return kc(e.privateKey, await Ec(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await Ec.encap({ recipientPublicKey: await kc(e) });
+		let { enc: t, sharedSecret: n } = await Dc.encap({ recipientPublicKey: await Ac(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function Oc(e, t) {
+function kc(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await kc(t)
+				publicKey: await Ac(t)
 			};
-			return new Uint8Array(await Ec.decap({
+			return new Uint8Array(await Dc.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
@@ -5047,41 +5047,41 @@ function Oc(e, t) {
 		}
 	};
 }
-var kc = (e) => Ec.deserializePublicKey(e).catch(() => {
+var Ac = (e) => Dc.deserializePublicKey(e).catch(() => {
 	throw T();
-}), Ac = 1184, jc = 1088, Mc = {
+}), jc = 1184, Mc = 1088, Nc = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([bc.generateKey(Sc, !1, ["encapsulateBits", "decapsulateBits"]), bc.generateKey("X25519", !1, ["deriveBits"])]);
-		return Nc(async (t) => new Uint8Array(await xc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Tc(e.publicKey, Cc), await Tc(t.publicKey)));
+		let [e, t] = await Promise.all([xc.generateKey(Cc, !1, ["encapsulateBits", "decapsulateBits"]), xc.generateKey("X25519", !1, ["deriveBits"])]);
+		return Pc(async (t) => new Uint8Array(await Sc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Ec(e.publicKey, wc), await Ec(t.publicKey)));
 	},
 	async encapsulate(e) {
 		if (e.length !== 1216) throw T();
-		let t = e.slice(Ac), [n, r, i] = await Promise.all([
-			bc.importKey(Cc, e.slice(0, Ac), Sc, !0, ["encapsulateBits"]).catch(() => {
+		let t = e.slice(jc), [n, r, i] = await Promise.all([
+			xc.importKey(wc, e.slice(0, jc), Cc, !0, ["encapsulateBits"]).catch(() => {
 				throw T();
 			}),
-			bc.importKey("raw", t, "X25519", !0, []),
-			bc.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await xc.encapsulateBits("ML-KEM-768", n), s = await Tc(i.publicKey), c = Pc(new Uint8Array(a), await wc(i.privateKey, r), s, t);
+			xc.importKey("raw", t, "X25519", !0, []),
+			xc.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await Sc.encapsulateBits("ML-KEM-768", n), s = await Ec(i.publicKey), c = Fc(new Uint8Array(a), await Tc(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function Nc(e, t, n) {
+function Pc(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
 			if (r.length !== 1120) throw T();
-			let i = r.slice(jc), a = await bc.importKey("raw", i, "X25519", !0, []);
-			return Pc(await e(r.slice(0, jc)), await wc(t, a), i, n.slice(Ac));
+			let i = r.slice(Mc), a = await xc.importKey("raw", i, "X25519", !0, []);
+			return Fc(await e(r.slice(0, Mc)), await Tc(t, a), i, n.slice(jc));
 		}
 	};
 }
-function Pc(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = yc(i);
+function Fc(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = bc(i);
 	for (let n of [
 		e,
 		t,
@@ -5089,18 +5089,18 @@ function Pc(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Fc;
-function Ic() {
-	return Fc ??= Mc.generate().then(() => !0, () => !1), Fc;
+var Ic;
+function Lc() {
+	return Ic ??= Nc.generate().then(() => !0, () => !1), Ic;
 }
 // src/lib/e2ee/connectorcert.ts
-var Lc = 2400, Rc = 5, zc = 2 ** 40, Bc = 8192, Vc = 3e5, Hc = 864e5, Uc = [
+var Rc = 2400, zc = 5, Bc = 2 ** 40, Vc = 8192, Hc = 3e5, Uc = 864e5, Wc = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions"
-], Wc = (e, ...t) => y(v(`${e}\0`), ...t.map(x));
-function Gc(e) {
+], Gc = (e, ...t) => y(v(`${e}\0`), ...t.map(x));
+function Kc(e) {
 	let t = new E(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
 	let a = new E(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
@@ -5113,8 +5113,8 @@ function Gc(e) {
 		a.integer(8)
 	];
 	a.end();
-	let m = f < p && p < zc && (p - f) * 1e3 <= Hc;
-	if (o !== 1 || !m || i.length > Rc || e.length > Lc) throw Error("e2ee: malformed connector certificate");
+	let m = f < p && p < Bc && (p - f) * 1e3 <= Uc;
+	if (o !== 1 || !m || i.length > zc || e.length > Rc) throw Error("e2ee: malformed connector certificate");
 	return {
 		domain: c,
 		type: l,
@@ -5127,20 +5127,20 @@ function Gc(e) {
 		signature: r
 	};
 }
-async function Kc(e, t) {
+async function qc(e, t) {
 	try {
 		let n = w(e), r = new E(n), [i, a, o] = [
-			Gc(r.bytes16()),
+			Kc(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), C(n) !== e || i.type !== t.kind || !Uc.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), C(n) !== e || i.type !== t.kind || !Wc.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
-		let s = Wc("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
-		return await Ta(i.key, s, o) ? {
+		let s = Gc("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
+		return await Ea(i.key, s, o) ? {
 			subject: t,
 			encryptionKey: a,
 			certificate: i
@@ -5149,30 +5149,30 @@ async function Kc(e, t) {
 		return null;
 	}
 }
-async function qc({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
+async function Jc({ statement: e, signature: t, from: n }, r, { domain: i, roots: a }) {
 	try {
-		let o = await Ts(r, a, n);
-		return o !== null && o.names.includes(i) && await Ss(o, y(v("sotto kms 1 connector\0"), e), t);
+		let o = await Es(r, a, n);
+		return o !== null && o.names.includes(i) && await Cs(o, y(v("sotto kms 1 connector\0"), e), t);
 	} catch {
 		return !1;
 	}
 }
-async function Jc({ certificate: e }, t, n, r) {
+async function Yc({ certificate: e }, t, n, r) {
 	let i = e.chain.length > 0;
-	return e.domain === t.domain ? await qc(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Vc) || !r && n > e.until + Vc ? "invalid" : n > e.until + Hc ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
+	return e.domain === t.domain ? await Jc(e, i ? e.chain : t.chain, t) ? !(n >= e.from - Hc) || !r && n > e.until + Hc ? "invalid" : n > e.until + Uc ? "uncertified" : "certified" : i ? "invalid" : "uncertified" : "invalid";
 }
-async function Yc({ subject: e, encryptionKey: t }, n, r, i) {
-	if (r.length > Bc) throw new l("too_large");
-	let a = Wc(`sotto connector 1 ${i ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), o = y(a, r), s = i ? y(await i(o), r) : y(r);
+async function Xc({ subject: e, encryptionKey: t }, n, r, i) {
+	if (r.length > Vc) throw new l("too_large");
+	let a = Gc(`sotto connector 1 ${i ? "" : "unsigned "}secret`, v(e.room), v(e.participant), v(n), t), o = y(a, r), s = i ? y(await i(o), r) : y(r);
 	try {
-		let { enc: e, context: n } = await Os(Dc, Es, t, a);
+		let { enc: e, context: n } = await ks(Oc, Ds, t, a);
 		return y(e, await n.seal(s));
 	} finally {
 		for (let e of [o, s]) e.fill(0);
 	}
 }
 // src/lib/e2ee/certifications.ts
-var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", il = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), al = class {
+var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = ({ connector: e }) => e !== void 0 && e.kind !== "viewers", al = ({ participant: e, connector: t }) => JSON.stringify([e, t?.key]), ol = class {
 	provider;
 	room;
 	changed;
@@ -5185,30 +5185,30 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 		this.provider = e, this.room = t, this.changed = n;
 	}
 	prefetch() {
-		this.fetchTrust(performance.now() - tl, !1);
+		this.fetchTrust(performance.now() - nl, !1);
 	}
 	async verify(e, t) {
 		await Promise.all(e.map((e) => this.startCheck(e, t)));
 	}
 	describe(e) {
-		return !e.connector || !rl(e) ? e : {
+		return !e.connector || !il(e) ? e : {
 			...e,
 			connector: {
 				...e.connector,
-				certification: this.checks.get(il(e))?.result ?? { state: "checking" }
+				certification: this.checks.get(al(e))?.result ?? { state: "checking" }
 			}
 		};
 	}
 	findProof(e) {
-		let t = this.checks.get(il(e));
+		let t = this.checks.get(al(e));
 		return t?.result.state === "certified" ? t.proof : null;
 	}
 	isUnverified(e) {
-		let t = this.checks.get(il(e));
+		let t = this.checks.get(al(e));
 		return t?.result.state === "uncertified" && t.proof !== null;
 	}
 	retain(e) {
-		let t = new Set(e.filter(rl).map(il));
+		let t = new Set(e.filter(il).map(al));
 		for (let e of this.checks.keys()) t.has(e) || this.checks.delete(e);
 	}
 	close() {
@@ -5216,8 +5216,8 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 	}
 	startCheck(e, t) {
 		let n = Lt(e);
-		if (!n.connector || !rl(n)) return null;
-		let r = this.checks.get(il(n));
+		if (!n.connector || !il(n)) return null;
+		let r = this.checks.get(al(n));
 		if (r && (r.result.state === "invalid" || S(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
@@ -5227,9 +5227,9 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 			result: { state: "uncertified" },
 			done: Promise.resolve()
 		};
-		this.checks.set(il(n), i);
+		this.checks.set(al(n), i);
 		let { kind: a } = n.connector, { certificate: o } = jt(e.credential);
-		return typeof o != "string" || o === "" || !Uc.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = Kc(o, {
+		return typeof o != "string" || o === "" || !Wc.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = qc(o, {
 			kind: a,
 			room: this.room,
 			participant: n.participant,
@@ -5244,7 +5244,7 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 		}
 		let a = C(t.certificate.key), o = async (e) => {
 			if (!e) return null;
-			let i = await Jc(t, e, e.clockAtZero + n, r);
+			let i = await Yc(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
 			let { basis: o, fingerprint: s } = e.service;
 			return i === "certified" ? {
@@ -5255,9 +5255,9 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 				fingerprint: s
 			} : { state: i };
 		}, s = async (e) => o(await this.fetchTrust(e, t.certificate.chain.length === 0)), c = await o(this.trustByServiceKey.get(a));
-		if (c?.state !== "certified" && (c = await s(n - Qc)), c?.state !== "certified" && (c = await s(c ? n : n - el) ?? c), !c && e.result !== i) return;
+		if (c?.state !== "certified" && (c = await s(n - $c)), c?.state !== "certified" && (c = await s(c ? n : n - tl) ?? c), !c && e.result !== i) return;
 		e.result = c ?? { state: "uncertified" };
-		let l = !c && performance.now() - n < tl ? nl : tl;
+		let l = !c && performance.now() - n < nl ? rl : nl;
 		e.result.state === "uncertified" && !this.closed && (this.retryTimer ??= setTimeout(() => void this.retry(), l));
 	}
 	async retry() {
@@ -5271,19 +5271,19 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 		let n = performance.now(), r = new Promise((e) => {
 			let i = !1, a = setTimeout(() => {
 				i = !0, e(null);
-			}, Xc);
+			}, Zc);
 			Promise.resolve(this.provider.fetchKmsTrust?.(t)).then((r) => {
 				let a = r ? {
 					...r,
 					clockAtZero: Date.now() + r.clockOffsetMs - performance.now()
 				} : null;
-				e(a), !a || !i || this.closed || performance.now() - n > Zc || (this.request = {
+				e(a), !a || !i || this.closed || performance.now() - n > Qc || (this.request = {
 					at: n,
 					withChain: t,
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				D("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < $c && (this.request = null), e(null);
+				D("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < el && (this.request = null), e(null);
 			}).finally(() => clearTimeout(a));
 		});
 		return this.request = {
@@ -5292,11 +5292,11 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 			trust: r
 		}, r;
 	}
-}, ol = 6e4, sl = 2e4, cl = (e) => e.connector?.certification?.state, ll = (e) => ({
+}, sl = 6e4, cl = 2e4, ll = (e) => e.connector?.certification?.state, ul = (e) => ({
 	topic: "uncertified",
-	id: an(e) ?? "",
+	id: on(e) ?? "",
 	name: e.name
-}), ul = class {
+}), dl = class {
 	certifications;
 	self;
 	hooks;
@@ -5306,21 +5306,21 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 	forged = /* @__PURE__ */ new Set();
 	requiredKinds = null;
 	constructor(e, t, n) {
-		this.self = t, this.hooks = n, this.certifications = new al(n.identity, e, n.changed);
+		this.self = t, this.hooks = n, this.certifications = new ol(n.identity, e, n.changed);
 	}
 	async mayAdd(e, t) {
 		await this.certifications.verify([t], !1);
-		let { participant: n, name: r } = e, i = cl(this.certifications.describe(e));
+		let { participant: n, name: r } = e, i = ll(this.certifications.describe(e));
 		if (i === "invalid" && this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		}), i === "invalid" || this.declined.has(n)) return this.stopWaiting(n), !1;
-		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(ll(e))) return this.stopWaiting(n), !0;
+		if (i !== "uncertified" || this.hooks.sendConsent.hasAgreed(ul(e))) return this.stopWaiting(n), !0;
 		if (this.certifications.isUnverified(e)) {
 			let e = this.unverifiedSince.get(n) ?? performance.now();
-			if (this.unverifiedSince.set(n, e), performance.now() - e < sl) return !1;
+			if (this.unverifiedSince.set(n, e), performance.now() - e < cl) return !1;
 		}
-		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), ol)), this.hooks.sendConsent.askToAdd(ll(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
+		return this.waiting.has(n) || this.waiting.set(n, setTimeout(() => this.decline(n), sl)), this.hooks.sendConsent.askToAdd(ul(e), () => [...this.waiting.keys()].forEach((e) => this.decline(e))), !1;
 	}
 	isDeferred(e) {
 		return this.waiting.has(e) || this.unverifiedSince.has(e);
@@ -5329,20 +5329,20 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 		this.unverifiedSince.delete(e), clearTimeout(this.waiting.get(e)), this.waiting.delete(e) && this.waiting.size === 0 && this.hooks.sendConsent.endAsking();
 	}
 	review(e) {
-		let t = e.filter((e) => cl(e) === "invalid"), n = this.forged;
+		let t = e.filter((e) => ll(e) === "invalid"), n = this.forged;
 		this.forged = new Set(t.map((e) => e.participant));
 		for (let { participant: e, name: r } of t) n.has(e) || this.hooks.alarm({
 			kind: "certificate",
 			name: r
 		});
-		let r = new Map(e.filter((e) => cl(e) === "uncertified").map(ll).map((e) => [e.id, e])), i = [...r.keys()].join();
+		let r = new Map(e.filter((e) => ll(e) === "uncertified").map(ul).map((e) => [e.id, e])), i = [...r.keys()].join();
 		return i !== this.requiredKinds && (this.requiredKinds = i, this.hooks.sendConsent.require("uncertified", [...r.values()])), t.length > 0;
 	}
 	seal(e, t, n) {
 		return this.hooks.withEpoch(async ({ members: r, mls: i }) => {
 			let a = [...r.values()].find((t) => t.participant === e && t.connector?.admittedBy === this.self), o = a && this.certifications.findProof(a);
 			if (!o) throw new l("connector_uncertified");
-			return Yc(o, t, n, (e) => i.sign(e));
+			return Xc(o, t, n, (e) => i.sign(e));
 		});
 	}
 	close() {
@@ -5352,7 +5352,7 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 	decline(e) {
 		this.stopWaiting(e), this.declined.add(e), this.hooks.remove(e);
 	}
-}, dl = 3, fl = 10, pl = 3, ml = 30, hl = class {
+}, fl = 3, pl = 10, ml = 3, hl = 30, gl = class {
 	history = [];
 	undecryptable = [];
 	observe(e, t) {
@@ -5361,11 +5361,11 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 			owner: t
 		})));
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
-			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && gl(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i(ml, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
-			return a && !this.undecryptable.some((t) => gl(t, e.owner)) && this.undecryptable.push(e.owner), [
-				["tampered", e.report.forged > 0 && r("forged") >= dl],
-				["replayed", e.report.replayed > 0 && r("replayed") >= fl],
-				["swapped", i(pl, (t) => vl(t) && t.report.origin?.participant === e.report.origin?.participant)],
+			let { participant: t } = e.owner, n = this.history.map((t) => t.find((t) => t.report.mid === e.report.mid && _l(t.owner, e.owner))), r = (e) => n.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e)), a = i(hl, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0);
+			return a && !this.undecryptable.some((t) => _l(t, e.owner)) && this.undecryptable.push(e.owner), [
+				["tampered", e.report.forged > 0 && r("forged") >= fl],
+				["replayed", e.report.replayed > 0 && r("replayed") >= pl],
+				["swapped", i(ml, (t) => yl(t) && t.report.origin?.participant === e.report.origin?.participant)],
 				["undecryptable", a]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
@@ -5374,31 +5374,31 @@ var Xc = 5e3, Zc = 6e4, Qc = 6e4, $c = 1e3, el = 15e3, tl = 3e4, nl = 3e3, rl = 
 		});
 	}
 	listDroppedSlots() {
-		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(_l).map((e) => e.report.mid));
+		let [e = [], ...t] = this.history.slice(-2).map((e) => e.filter(vl).map((e) => e.report.mid));
 		return e.filter((e) => t.length > 0 && t.every((t) => t.includes(e)));
 	}
 	takeRecovered() {
 		let e = this.undecryptable;
-		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => gl(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
+		return this.undecryptable = e.filter((e) => !this.history.at(-1)?.some((t) => _l(t.owner, e) && t.report.decrypted > 0)), e.map((e) => e.participant).filter((e) => !this.undecryptable.some((t) => t.participant === e));
 	}
-}, gl = (e, t) => e.participant === t.participant && e.source === t.source, _l = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
-function vl({ report: { origin: e }, owner: t }) {
-	return e !== null && !gl(e, t);
+}, _l = (e, t) => e.participant === t.participant && e.source === t.source, vl = ({ report: e }) => e.undecryptable + e.forged > 0 && e.decrypted + e.plaintext === 0;
+function yl({ report: { origin: e }, owner: t }) {
+	return e !== null && !_l(e, t);
 }
 // src/lib/account/device.ts
-var { subtle: yl } = crypto;
-async function bl() {
+var { subtle: bl } = crypto;
+async function xl() {
 	try {
-		return await xl(await yl.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await Sl(await bl.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return xl(await yl.generateKey({
+		return Sl(await bl.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function xl({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await yl.exportKey("jwk", t);
+async function Sl({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await bl.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -5413,18 +5413,18 @@ async function xl({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function Sl({ key: e }, t) {
-	return new Uint8Array(await yl.sign(e.algorithm.name === "ECDSA" ? {
+async function Cl({ key: e }, t) {
+	return new Uint8Array(await bl.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function Cl(e, t) {
-	return Sl(e, y(v("sotto kms 1 client"), b(0, 1), t));
+function wl(e, t) {
+	return Cl(e, y(v("sotto kms 1 client"), b(0, 1), t));
 }
-async function wl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function Tl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: Tl(),
+		jti: El(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
@@ -5435,54 +5435,54 @@ async function wl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
 	}, o].map((e) => C(v(JSON.stringify(e)))).join(".");
-	return `${s}.${C(await Sl(e, v(s)))}`;
+	return `${s}.${C(await Cl(e, v(s)))}`;
 }
-function Tl() {
+function El() {
 	return C(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
-async function El(e) {
+async function Dl(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
 	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
-	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await yl.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => yl.importKey("pkcs8", n, {
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await bl.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => bl.importKey("pkcs8", n, {
 		name: "ECDSA",
 		namedCurve: "P-256"
 	}, !0, ["sign"]));
-	return xl({
-		privateKey: await yl.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+	return Sl({
+		privateKey: await bl.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
 		publicKey: r
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: Dl } = crypto, Ol = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), x(v(e)), x(v(t)), x(n));
-async function kl(e, t, n) {
+var { subtle: Ol } = crypto, kl = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), x(v(e)), x(v(t)), x(n));
+async function Al(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: C(await Sl(e, Ol(n)))
+		signature: C(await Cl(e, kl(n)))
 	};
 }
-async function Al(e, t, n) {
+async function jl(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await jl(r, n), s = Ml(i);
+		let { attestation: r, key: i, signature: a } = e, o = await Ml(r, n), s = Nl(i);
 		if (!o || o.jkt !== C(await ie(v(JSON.stringify(s))))) return null;
-		if (s.kty !== "EC") return await Ta(w(s.x), Ol(t), w(a)) ? o : null;
+		if (s.kty !== "EC") return await Ea(w(s.x), kl(t), w(a)) ? o : null;
 		let c = {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		}, l = await Dl.importKey("jwk", s, c, !1, ["verify"]);
-		return await Dl.verify(c, l, w(a), Ol(t)) ? o : null;
+		}, l = await Ol.importKey("jwk", s, c, !1, ["verify"]);
+		return await Ol.verify(c, l, w(a), kl(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function jl(e, t) {
+async function Ml(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
-	for (let e of t) if (await Ta(e, v(`${n}.${r}`), w(i))) return JSON.parse(new TextDecoder().decode(w(r)));
+	for (let e of t) if (await Ea(e, v(`${n}.${r}`), w(i))) return JSON.parse(new TextDecoder().decode(w(r)));
 	return null;
 }
-function Ml(e) {
+function Nl(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -5495,7 +5495,7 @@ function Ml(e) {
 	};
 }
 // src/lib/e2ee/identities.ts
-var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
+var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 	service = null;
 	provider;
 	room;
@@ -5506,7 +5506,7 @@ var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Pl;
+	retryMs = Fl;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -5552,7 +5552,7 @@ var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Il);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Ll);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -5561,7 +5561,7 @@ var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Pl;
+				this.retryMs = Fl;
 			} catch (e) {
 				let { code: t } = u(e);
 				D("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -5572,14 +5572,14 @@ var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Fl);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Il);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - Nl), i = await Al(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await Al(t, e, r.keys));
+		let r = await this.issuerSince(n - Pl), i = await jl(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await jl(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
@@ -5599,7 +5599,7 @@ var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
 		}
 		return this.issuer;
 	}
-}, Rl = class {
+}, zl = class {
 	epochs = [];
 	beforeOff = /* @__PURE__ */ new Set();
 	enter(e, t) {
@@ -5608,8 +5608,8 @@ var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
 			number: e,
 			members: r
 		}), {
-			added: zl(r, n),
-			removed: zl(n, r)
+			added: Bl(r, n),
+			removed: Bl(n, r)
 		};
 	}
 	invite(e) {
@@ -5629,8 +5629,8 @@ var Nl = 6e4, Pl = 2e3, Fl = 6e4, Il = 864e5, Ll = class {
 		let t = this.list();
 		return e && t.every(({ participant: e }) => this.beforeOff.has(e)) ? [] : (this.beforeOff = new Set(e ? [] : t.map(({ participant: e }) => e)), t);
 	}
-}, zl = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
-function Bl(e, t, n = !1) {
+}, Bl = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
+function Vl(e, t, n = !1) {
 	let r = t.connector && !tn(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
@@ -5644,23 +5644,23 @@ function Bl(e, t, n = !1) {
 	};
 }
 // src/lib/e2ee/viewersecret.ts
-var Vl = 32, Hl = v("sottovl2"), Ul = 32, Wl = 16, Gl = 12, Kl = 16384, ql = (e) => /^vl_[\w-]{43}$/.test(e), Jl = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
-async function Yl(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Gl));
+var Hl = 32, Ul = v("sottovl2"), Wl = 32, Gl = 16, Kl = 12, ql = 16384, Jl = (e) => /^vl_[\w-]{43}$/.test(e), Yl = (e) => crypto.subtle.importKey("raw", e, "AES-GCM", !1, ["encrypt", "decrypt"]).finally(() => e.fill(0));
+async function Xl(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Kl));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
 		additionalData: t
 	}, e, n)));
 }
-async function Xl(e, t, n) {
+async function Zl(e, t, n) {
 	return new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.slice(0, Gl),
+		iv: n.slice(0, Kl),
 		additionalData: t
-	}, e, n.slice(Gl)));
+	}, e, n.slice(Kl)));
 }
-var Zl = class e {
+var Ql = class e {
 	token;
 	id;
 	room;
@@ -5670,14 +5670,14 @@ var Zl = class e {
 	}
 	static async parse(t, n) {
 		let r = w(n);
-		return r.length === 48 ? e.import("", r) : (await Ql.parse(t, n)).access;
+		return r.length === 48 ? e.import("", r) : (await $l.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${C(n.slice(0, Ul))}`, i = `vl_${C(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
-		return new e(t, r, i, await Jl(n.slice(Ul)));
+		let r = `vl1.${C(n.slice(0, Wl))}`, i = `vl_${C(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
+		return new e(t, r, i, await Yl(n.slice(Wl)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
-		let r = Kl, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
+		let r = ql, i = y(t, ...[...n].sort(([e], [t]) => e - t).flatMap(([e, t]) => {
 			r -= v(t).length;
 			let n = v(r < 0 ? "" : t);
 			return [
@@ -5687,11 +5687,11 @@ var Zl = class e {
 			];
 		}));
 		t.fill(0);
-		let a = await Yl(this.wrappingKey, this.bindEpoch(e), i);
+		let a = await Xl(this.wrappingKey, this.bindEpoch(e), i);
 		return i.fill(0), C(y(b(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = $l(e), n = await Xl(this.wrappingKey, this.bindEpoch(t), w(e).slice(4)), r = new E(n), i = r.take(Wl), a = /* @__PURE__ */ new Map();
+		let t = eu(e), n = await Zl(this.wrappingKey, this.bindEpoch(t), w(e).slice(4)), r = new E(n), i = r.take(Gl), a = /* @__PURE__ */ new Map();
 		for (; r.left > 0;) a.set(r.integer(2), Nt(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
@@ -5702,7 +5702,7 @@ var Zl = class e {
 	bindEpoch(e) {
 		return y(b(e, 4), v(this.id), v(this.room));
 	}
-}, Ql = class e {
+}, $l = class e {
 	text;
 	access;
 	keyV2;
@@ -5713,38 +5713,38 @@ var Zl = class e {
 		return this.access.id;
 	}
 	static generate(t, n = 2) {
-		let r = crypto.getRandomValues(new Uint8Array(Vl));
-		return n === 2 && r.set(Hl), e.parse(t, C(r));
+		let r = crypto.getRandomValues(new Uint8Array(Hl));
+		return n === 2 && r.set(Ul), e.parse(t, C(r));
 	}
 	static async parse(t, n) {
 		let r = w(n);
-		if (r.length !== Vl || C(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		if (r.length !== Hl || C(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: v(t),
 			info: v(e)
-		}, i, 8 * n)), o = Hl.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", Ul), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Wl));
-		return new e(n, await Zl.import(o ? "" : t, s), o ? C(s) : "");
+		}, i, 8 * n)), o = Ul.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", Wl), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Gl));
+		return new e(n, await Ql.import(o ? "" : t, s), o ? C(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, C(await Xl(await Jl(n), /* @__PURE__ */ new Uint8Array(), w(r))));
+		return e.parse(t, C(await Zl(await Yl(n), /* @__PURE__ */ new Uint8Array(), w(r))));
 	}
 	async seal(e) {
-		return C(await Yl(await Jl(e), /* @__PURE__ */ new Uint8Array(), w(this.text)));
+		return C(await Xl(await Yl(e), /* @__PURE__ */ new Uint8Array(), w(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, $l = (e) => new E(w(e)).integer(4), eu = ({ participant: e, connector: t }) => t?.kind === "viewers" || ql(e), tu = (e) => It(e, "viewers") || ["recorder", "viewers"].includes(Lt(e).connector?.kind ?? "");
-async function nu(e, t, n, r, i) {
+}, eu = (e) => new E(w(e)).integer(4), tu = ({ participant: e, connector: t }) => t?.kind === "viewers" || Jl(e), nu = (e) => It(e, "viewers") || ["recorder", "viewers"].includes(Lt(e).connector?.kind ?? "");
+async function ru(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
 		member: Lt(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
-	if (!o.every(tu)) return { active: !1 };
+	if (!o.every(nu)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
 	if (s) return {
 		active: !0,
@@ -5764,18 +5764,18 @@ async function nu(e, t, n, r, i) {
 		}
 	};
 }
-function ru(e) {
-	let t = e.filter(eu);
-	return t.length <= 1 && t.every(({ participant: t, connector: n }) => ql(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
+function iu(e) {
+	let t = e.filter(tu);
+	return t.length <= 1 && t.every(({ participant: t, connector: n }) => Jl(t) && n?.kind === "viewers" && e.some((e) => e.participant === n.admittedBy && !e.connector));
 }
 // src/lib/e2ee/membership.ts
-var iu = 4096, au = class extends Error {
+var au = 4096, ou = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, ou = class {
+}, su = class {
 	mls;
 	room;
 	self;
@@ -5803,10 +5803,10 @@ var iu = 4096, au = class extends Error {
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new au("handshake", "the task does not fit the group");
-		let r = cu(n), i = await nu(this.mls, n, e, this.self.participant, t);
+		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new ou("handshake", "the task does not fit the group");
+		let r = lu(n), i = await ru(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => eu(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => w(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => tu(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => w(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -5829,30 +5829,30 @@ var iu = 4096, au = class extends Error {
 		this.checkOrder(e);
 		let { pending: n } = this;
 		if (n && C(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new au("handshake", "a commit arrived outside the group");
+		if (!this.entered) throw new ou("handshake", "a commit arrived outside the group");
 		return this.enter(e, await this.entered.mls.process(w(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new au("handshake", "a Welcome arrived without a KeyPackage");
+		if (this.checkOrder(e), !this.applicant) throw new ou("handshake", "a Welcome arrived without a KeyPackage");
 		return this.enter(e, await this.applicant.join(w(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant?.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new au("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new ou("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
 			let r = await this.mls.inspect(w(t)), i = Lt(r);
-			return eu(i) || n && !tu(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
+			return tu(i) || n && !nu(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
 		let { participant: n } = Ft(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !ql(n) && !S(r, t);
+		return r !== void 0 && !Jl(n) && !S(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -5863,45 +5863,45 @@ var iu = 4096, au = class extends Error {
 	}
 	checkAndEnter(e, t) {
 		let { room: n, pin: r, epochOffset: i } = At(t.groupId);
-		if (Zt(r, this.hooks.pin())) throw new au("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new au("handshake", "the group is of another room, policy or epoch");
+		if (Zt(r, this.hooks.pin())) throw new ou("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new ou("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new au("impostor", "a participant has another signature key", Ft(a.credential).name);
+		if (a) throw new ou("impostor", "a participant has another signature key", Ft(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: cu(t)
+			members: lu(t)
 		};
-		if (su(this.entered, o, r), !ru([...o.members.values()])) throw new au("connector", "the leaf of a viewer link is invalid");
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new au("connector", "a connector names this client, which did not add it");
+		if (cu(this.entered, o, r), !iu([...o.members.values()])) throw new ou("connector", "the leaf of a viewer link is invalid");
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new ou("connector", "a connector names this client, which did not add it");
 		for (let e of t.leaves) this.signatureKeys.set(Ft(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function su(e, { mls: t, members: n }, r) {
+function cu(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new au("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new ou("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new au("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new ou("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function cu({ leaves: e }) {
+function lu({ leaves: e }) {
 	let t = new Map(e.map((e) => [e.index, Lt(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new au("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= iu)) throw new au("handshake", "the group is too large");
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new ou("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= au)) throw new ou("handshake", "the group is too large");
 	return t;
 }
 // src/lib/wire.ts
-var lu = "sotto.v1", uu = {
+var uu = "sotto.v1", du = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, du = {
+}, fu = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -5911,7 +5911,7 @@ var lu = "sotto.v1", uu = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, fu = 4096, pu = class {
+}, pu = 4096, mu = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -5981,7 +5981,7 @@ var lu = "sotto.v1", uu = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > uu.chatBytes) throw new l("too_large");
+		if (v(t).length > du.chatBytes) throw new l("too_large");
 		if (Mt(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
@@ -6001,12 +6001,12 @@ var lu = "sotto.v1", uu = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > fu && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > pu && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Mt(o.slice(0, uu.chatBytes))
+			text: Mt(o.slice(0, du.chatBytes))
 		});
 	}
-}, mu = 15e3, hu = 2e3, gu = .25, _u = ({ connector: e }) => e?.kind !== "viewers", vu = class {
+}, hu = 15e3, gu = 2e3, _u = .25, vu = ({ connector: e }) => e?.kind !== "viewers", yu = class {
 	listed = /* @__PURE__ */ new Set();
 	accounts = /* @__PURE__ */ new Map();
 	services = /* @__PURE__ */ new Set();
@@ -6041,28 +6041,28 @@ var lu = "sotto.v1", uu = {
 	}
 	locate(e, t) {
 		let { participant: n, connector: r } = e;
-		if (!_u(e)) return "here";
+		if (!vu(e)) return "here";
 		if (!r && this.services.has(n)) return "unlisted";
 		if (this.listed.has(n)) return "here";
 		this.chargeGrace(t), this.accounts.has(n) || this.accounts.set(n, {
 			departed: !1,
-			graceUsedMs: t - this.breakoutsSeenAt <= mu ? 0 : Infinity
+			graceUsedMs: t - this.breakoutsSeenAt <= hu ? 0 : Infinity
 		});
 		let { departed: i, graceUsedMs: a } = this.accounts.get(n);
-		return a > mu ? "unlisted" : i ? "leaving" : "elsewhere";
+		return a > hu ? "unlisted" : i ? "leaving" : "elsewhere";
 	}
 	isExcused({ participant: e, connector: t }) {
 		let n = this.accounts.get(e);
-		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= mu;
+		return !n?.departed || !t && this.services.has(e) ? !1 : n.graceUsedMs - (n.stalledMs ?? 0) <= hu;
 	}
 	chargeGrace(e) {
 		let t = e - this.chargedAt;
 		if (this.breakoutsOpen && (this.breakoutsSeenAt = e), !(t <= 0)) {
 			this.chargedAt = e;
-			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, mu) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, hu) * (this.isBusy ? gu : 1));
+			for (let [e, n] of this.accounts) this.listed.has(e) ? n.graceUsedMs = Math.max(0, Math.min(n.graceUsedMs, hu) - t) : this.sendsNoCiphertext || !n.departed && this.breakoutsOpen || (n.graceUsedMs += t, n.stalledMs = (n.stalledMs ?? 0) + t - Math.min(t, gu) * (this.isBusy ? _u : 1));
 		}
 	}
-}, yu = class {
+}, bu = class {
 	messages;
 	send;
 	state;
@@ -6128,7 +6128,7 @@ var lu = "sotto.v1", uu = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, bu = 5e3, xu = 1e3, Su = class {
+}, xu = 5e3, Su = 1e3, Cu = class {
 	frames;
 	consent;
 	changed;
@@ -6153,7 +6153,7 @@ var lu = "sotto.v1", uu = {
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		if (this.closed) return;
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), xu))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, this.consent.requirePlaintext(n.map((e) => e.kind)), await this.frames.acceptPlaintext(!0)), this.sendsPlaintext && (this.sendEpoch = Math.max(this.sendEpoch, t)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Su))), !r && !this.sendsPlaintext && this.consent.requirePlaintext(null), await this.applySendMode();
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, this.consent.requirePlaintext(null), await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -6162,7 +6162,7 @@ var lu = "sotto.v1", uu = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.mode === "encrypted" && this.consent.requirePlaintext(null), this.applySendMode().then(this.changed));
-		}, bu);
+		}, xu);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -6181,7 +6181,7 @@ var lu = "sotto.v1", uu = {
 	get sendMode() {
 		return this.sendsPlaintext ? this.consent.allowsPlaintext ? "plaintext" : "nothing" : this.hasSendKey && !this.paused && !this.consent.holds ? this.sendEpoch : "nothing";
 	}
-}, Cu = 75e3, wu = /* @__PURE__ */ new Uint8Array(), Tu = (e) => e.exportSecret("sotto viewer link 1", wu, 16), Eu = (e) => [...e?.members.values() ?? []].find(eu)?.participant, Du = class {
+}, wu = 75e3, Tu = /* @__PURE__ */ new Uint8Array(), Eu = (e) => e.exportSecret("sotto viewer link 1", Tu, 16), Du = (e) => [...e?.members.values() ?? []].find(tu)?.participant, Ou = class {
 	room;
 	version;
 	hooks;
@@ -6201,39 +6201,39 @@ var lu = "sotto.v1", uu = {
 	obtainPath() {
 		return this.creating ??= this.findOrCreate().finally(() => this.creating = null);
 	}
-	async revoke(e = Eu(this.hooks.currentEpoch()) ?? this.heldId) {
+	async revoke(e = Du(this.hooks.currentEpoch()) ?? this.heldId) {
 		if (!e) return;
 		await this.hooks.request("viewerLink", {
 			link: e,
 			revoke: !0
 		}), this.revoked.add(e), this.secret?.id === e && (this.secret = null);
-		let t = () => this.hooks.currentEpoch() !== null && Eu(this.hooks.currentEpoch()) !== e;
+		let t = () => this.hooks.currentEpoch() !== null && Du(this.hooks.currentEpoch()) !== e;
 		if (await this.hooks.waitFor(t), !t()) throw new l("viewer_link_stays");
 	}
 	hasRevoked(e) {
 		return this.revoked.has(e);
 	}
 	handle(e) {
-		e.type === "left" && ql(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
+		e.type === "left" && Jl(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
 		let { secret: n } = this, r = t.leaves.map((e) => [e.index, Lt(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
-		let i = new Map(r.filter(([, e]) => !eu(e)).map(([e, { name: t }]) => [e, t]));
+		let i = new Map(r.filter(([, e]) => !tu(e)).map(([e, { name: t }]) => [e, t]));
 		return {
 			viewerKey: await n.access.wrap({
 				epoch: e,
-				baseKey: await t.exportSecret("SFrame 1.0 Base Key", wu, 16),
+				baseKey: await t.exportSecret("SFrame 1.0 Base Key", Tu, 16),
 				senders: i
 			}),
-			linkSecret: await n.seal(await Tu(t))
+			linkSecret: await n.seal(await Eu(t))
 		};
 	}
 	async enter(e, t, n = "") {
-		let r = Eu(e);
+		let r = Du(e);
 		if (r === void 0 || r !== this.secret?.id) {
-			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + Cu), r === void 0 || this.revoked.has(r)) return;
-			let i = await Ql.open(this.room, await Tu(e.mls), n).catch(() => null);
+			if (this.keepUntil === Infinity && (this.keepUntil = t ? 0 : Date.now() + wu), r === void 0 || this.revoked.has(r)) return;
+			let i = await $l.open(this.room, await Eu(e.mls), n).catch(() => null);
 			if (i?.id !== r) return this.hooks.alarm({
 				kind: "key",
 				name: ""
@@ -6245,28 +6245,28 @@ var lu = "sotto.v1", uu = {
 	async restore(e) {
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
-			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await Ql.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + Cu, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await $l.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
+			this.keepUntil = Date.now() + wu, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
 		let { heldId: e, secret: t, storageKey: n } = this;
 		if (this.secret = null, e && t) try {
-			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + Cu)} ${this.isInterrupted}`;
-			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), Cu);
+			let e = `${t.text} ${Math.min(this.keepUntil, Date.now() + wu)} ${this.isInterrupted}`;
+			sessionStorage.setItem(n, e), setTimeout(() => sessionStorage.getItem(n) === e && sessionStorage.removeItem(n), wu);
 		} catch {}
 	}
 	get storageKey() {
 		return `sotto.viewerLink.${this.room}`;
 	}
 	async findOrCreate() {
-		let { hooks: e } = this, t = () => this.heldId !== "" && Eu(e.currentEpoch()) === this.heldId;
-		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Eu(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(tu) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
+		let { hooks: e } = this, t = () => this.heldId !== "" && Du(e.currentEpoch()) === this.heldId;
+		if (await e.waitFor(() => e.status().mode === "fallback" || e.currentEpoch() !== null), await e.waitFor(() => !this.isResumed || this.heldId === ""), Du(e.currentEpoch()) === void 0 && (this.checkGroup(), await this.requestLink(), await e.waitFor(() => t() || e.currentEpoch()?.mls.leaves.every(nu) === !1)), t() && this.secret) return this.secret.formatPath(this.room);
 		throw this.heldId && await this.revoke(this.heldId).catch(() => void 0), this.checkGroup(), new l("viewer_link_pending");
 	}
 	async requestLink() {
-		let e = await Ql.generate(this.room, this.version);
-		Eu(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + Cu, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
+		let e = await $l.generate(this.room, this.version);
+		Du(this.hooks.currentEpoch()) === void 0 && (this.secret = e, this.keepUntil = Date.now() + wu, await this.hooks.request("viewerLink", { link: e.id }).catch((t) => {
 			if (u(t).code !== "conflict" || this.hooks.status().mode === "fallback") throw this.secret === e && (this.secret = null), t;
 		}));
 	}
@@ -6275,16 +6275,16 @@ var lu = "sotto.v1", uu = {
 		if (e === "zero-trust") throw new l("viewer_link_zero_trust");
 		if (t === "fallback") throw new l("viewer_link_unencrypted");
 		if (!n) throw new l("viewer_link_pending");
-		if (!n.mls.leaves.every(tu)) throw new l("viewer_link_outdated");
+		if (!n.mls.leaves.every(nu)) throw new l("viewer_link_outdated");
 	}
-}, Ou = 6e4, ku = 15e3, Au = 5e3, ju = 1e3, Mu = [
+}, ku = 6e4, Au = 15e3, ju = 5e3, Mu = 1e3, Nu = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], Nu = /* @__PURE__ */ new Uint8Array(), Pu = (e) => e.exportSecret("sotto chat history 1", Nu, 16), Fu = class {
+], Pu = /* @__PURE__ */ new Uint8Array(), Fu = (e) => e.exportSecret("sotto chat history 1", Pu, 16), Iu = class {
 	frames;
 	text;
 	consent;
@@ -6298,13 +6298,13 @@ var lu = "sotto.v1", uu = {
 	transitions;
 	identities;
 	alarmReporter;
-	chatKeys = new Go();
-	rosterWatch = new vu();
-	keyHolders = new Rl();
+	chatKeys = new Ko();
+	rosterWatch = new yu();
+	keyHolders = new zl();
 	shownHolders = "[]";
 	withholdsCiphertext = !1;
 	isCatchingUp = !1;
-	frameWatch = new hl();
+	frameWatch = new gl();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -6314,11 +6314,11 @@ var lu = "sotto.v1", uu = {
 	closed = !1;
 	constructor(e, t, n, r) {
 		let { room: i, participant: a, roster: o } = n;
-		this.store = t, this.hooks = r, this.alarmReporter = new Wn(r.request), this.consent = new vt(a, "recorder"), this.streaming = new vt(a, "streaming"), this.telephones = new bt(a), this.frames = e.createFrames({
+		this.store = t, this.hooks = r, this.alarmReporter = new Gn(r.request), this.consent = new vt(a, "recorder"), this.streaming = new vt(a, "streaming"), this.telephones = new bt(a), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			unencryptable: r.unencryptable,
 			failed: r.failed
-		}), this.transitions = new Su(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Ll(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new ul(i, a, {
+		}), this.transitions = new Cu(this.frames, r.sendConsent, () => this.publish()), r.sendConsent.onChange(() => void this.transitions.applySendMode()), this.identities = new Rl(r.identity, i, () => this.enqueue(async () => {})), this.connectors = new dl(i, a, {
 			identity: r.identity,
 			sendConsent: r.sendConsent,
 			alarm: (e) => this.alarm(e),
@@ -6328,7 +6328,7 @@ var lu = "sotto.v1", uu = {
 				participant: e
 			})),
 			withEpoch: (e) => this.withEpoch(e)
-		}), this.membership = new ou(e.mls, i, {
+		}), this.membership = new su(e.mls, i, {
 			participant: a,
 			name: o.find((e) => e.id === a)?.name ?? ""
 		}, {
@@ -6343,25 +6343,25 @@ var lu = "sotto.v1", uu = {
 				kind: "impostor",
 				name: e
 			})
-		}), this.viewerLinks = new Du(n, {
+		}), this.viewerLinks = new Ou(n, {
 			request: r.request,
 			currentEpoch: () => this.membership.current,
 			status: () => t.get().encryption,
 			waitFor: (e) => this.waitFor(e),
 			alarm: (e) => this.alarm(e)
 		});
-		let s = new pu(this.chatKeys, {
+		let s = new mu(this.chatKeys, {
 			sendEpoch: (e) => this.chatEpoch(e === "whiteboard" && t.get().encryption.policy !== "off"),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new yu(s, r.request, () => t.get());
+		this.text = new bu(s, r.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), ju), this.noteRoster(), this.enqueue(() => this.follow(e));
+		this.rosterTimer = setInterval(() => this.checkRoster(), Mu), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && Rn(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && zn(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -6391,7 +6391,7 @@ var lu = "sotto.v1", uu = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Au);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), ju);
 				return;
 		}
 	}
@@ -6430,7 +6430,7 @@ var lu = "sotto.v1", uu = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
-			D("e2ee failed", String(e)), this.alarm(e instanceof au ? {
+			D("e2ee failed", String(e)), this.alarm(e instanceof ou ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -6445,13 +6445,13 @@ var lu = "sotto.v1", uu = {
 		e.catch((e) => D("e2ee request refused", u(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin($t(e)), e.epoch < (this.state?.epoch ?? 0)) throw new au("rollback", `the state names epoch ${e.epoch}`);
+		if (await this.raisePin($t(e)), e.epoch < (this.state?.epoch ?? 0)) throw new ou("rollback", `the state names epoch ${e.epoch}`);
 		(Zt($t(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
 			...e,
-			fallback: Iu(e)
+			fallback: Lu(e)
 		} : {
 			...e,
 			policy: "required",
@@ -6487,10 +6487,10 @@ var lu = "sotto.v1", uu = {
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
 			commit: C(t),
 			welcome: n ? C(n) : "",
-			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Pu(r)) : ""
+			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Fu(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
-			let n = { ...s }, r = Ou - (c.viewerKey?.length ?? 0);
+			let n = { ...s }, r = ku - (c.viewerKey?.length ?? 0);
 			for (let e of [
 				"commit",
 				"welcome",
@@ -6508,7 +6508,7 @@ var lu = "sotto.v1", uu = {
 	}
 	async advance(e, t, n, r) {
 		let i = this.membership.current !== null, a = await t().catch((t) => {
-			throw t instanceof au && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof ou && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: o, members: s } = a;
 		this.identities.noteLeaves(o.leaves);
 		let c = this.connectors.certifications.verify(o.leaves, this.lastEpoch === 0);
@@ -6518,19 +6518,19 @@ var lu = "sotto.v1", uu = {
 			name: ""
 		}] });
 		let { added: l, removed: u } = this.keyHolders.enter(e, s.values());
-		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Nu, 16)), n && await this.chatKeys.unwrap(await Pu(o), n, e).catch(() => this.alarm({
+		this.telephones.noteEpoch(s.values(), performance.now()), this.lastEpoch = e, this.logChanges(l, u), await c, this.connectors.certifications.retain(this.keyHolders.list()), this.checkRoster(), this.chatKeys.add(e, await o.exportSecret("sotto chat 1", Pu, 16)), n && await this.chatKeys.unwrap(await Fu(o), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.hooks.entered?.(a, (e) => this.alarm(e)), await this.viewerLinks.enter(a, i, r), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: o.ownLeaf,
-			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Nu, 16),
+			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Pu, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
 		}), D("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
-		this.update({ log: [...t.map((e) => Bl("removed", e)), ...e.map((e) => Bl("added", e, n(e)))] }), this.checkRoster();
+		this.update({ log: [...t.map((e) => Vl("removed", e)), ...e.map((e) => Vl("added", e, n(e)))] }), this.checkRoster();
 	}
 	async chatEpoch(e) {
 		await this.waitFor(() => this.inFallback || this.membership.current !== null);
@@ -6543,7 +6543,7 @@ var lu = "sotto.v1", uu = {
 		return r.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + ku;
+		let t = performance.now() + Au;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -6623,49 +6623,49 @@ var lu = "sotto.v1", uu = {
 		});
 	}
 };
-function Iu({ fallback: e }) {
+function Lu({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Mu.find((t) => t === e?.kind) ?? "policy",
+		kind: Nu.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/lib/e2ee/sframe/worker.ts?worker&inline
-var Lu = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`attachStreams`:G.onrtctransform({transformer:e});break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", Ru = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Lu], { type: "text/javascript;charset=utf-8" });
-function zu(e) {
+var Ru = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}let r=1023;function i(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],i=4*t+1;for(let a=0;a<t;a++){let t=e[4*a+1]<<16|e[4*a+2]<<8|e[4*a+3],o=i+(t&r);if(o>e.length)return null;n.push({offset:t>>10,data:e.subarray(i,o)}),i=o}return{redundant:n,primary:e.subarray(i)}}function a({redundant:t,primary:n}){let i=t.filter(({data:e})=>e.length<=r);return e([i.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...i.map(({data:e})=>e),n])}let o=[`opus`,`red`,`vp8`,`vp9`,`h264`,`av1`],s=e=>o.find(t=>t===e?.toLowerCase())??null;function c(e){return new Map(e.split(/^m=/m).slice(1).map(e=>{let t=e.split(/\\r?\\n/,1)[0].split(` `).slice(3).map(Number).flatMap(t=>{let n=s(RegExp(`^a=rtpmap:${t} (\\\\w+)/`,`m`).exec(e)?.[1]);return n&&(n!==`red`||e.startsWith(`audio`))?[{payloadType:t,codec:n}]:[]});return[/^a=mid:(\\S+)/m.exec(e)?.[1]??``,t]}))}let l=e=>e[3]===157&&e[4]===1&&e[5]===42;var u=class{direction;sendsVP8;constructor(e){this.direction=e}identify({data:e,type:t},{mimeType:n,payloadType:r},a){if(n){let e=n.toLowerCase()===`video/red`?null:s(n.split(`/`)[1]);return e===`opus`&&r===63?`red`:e}return r===void 0?t===`audio`?a.some(({codec:e})=>e===`red`)&&i(e)?`red`:`opus`:this.direction===`receive`?`unlabeled`:(t===`key`&&(this.sendsVP8=l(e)),a.find(({codec:e})=>this.sendsVP8===void 0||this.sendsVP8===(e===`vp8`))?.codec??null):a.find(e=>e.payloadType===r)?.codec??null}};function d(n,r){let i=f(n),a=f(r);return e([[(i?7+i:n)<<4|(a?7+a:r)],t(n,i),t(r,a)])}function f(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function p(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function m(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var h=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,r){let i=d(this.kid,t),a=await crypto.subtle.encrypt(this.buildParameters(t,i,n),this.key,r);return e([i,new Uint8Array(a)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let g=4096;var _=class{highest=-1;seen=new Uint8Array(g);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-g);t<e;t++)this.seen[t%g]=0;return this.highest=Math.max(this.highest,e),this.seen[e%g]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let v=[`microphone`,`camera`,`screen`,`screen-audio`],y=4095;function b(e){let t=v[Math.floor(e/2**20)];return t===`camera`||t===`screen`}var x=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;nextEpoch=null;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.nextEpoch?.notify(),this.nextEpoch=null,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:m(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=v[Math.floor(e/2**20)],i=t.senders.get(e>>8&y);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>h.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new _},t.contexts.set(e,n)}return n}async awaitContext(e){let t=e-this.latest&255;if(this.epochs.get(this.latest%256)?.ownLeaf!==-1||t===0||t>8)return null;if(!this.nextEpoch){let e;this.nextEpoch={added:new Promise(t=>{e=t}),notify:e},setTimeout(e,2e3)}return await this.nextEpoch.added,this.findContext(e)}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>y)return null;let i=v.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function S(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function C({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let w={id:5,split(t){let n=S(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?C(i):[],...C({type:6,extension:r.extension,payload:t})])}},extract:e=>S(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},T=[0,0,0,1];function E(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function D(e){let t=[];for(let n=E(e,0);n>=0;){let r=E(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function O(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function k(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function A(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let j={id:4,split(t){let n=D(t),r=n?O(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[T,e]),T,...k(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=D(e);if(!t)return[];let n=A(t.slice),r=O(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function M(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function N(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let P={opus:M(1),vp8:{id:2,split(t){let n=N(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=N(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:M(3),h264:j,av1:w};function F(t,n){return e([[t.id],n??[]])}var I=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let L={kind:`forged`},R={kind:`undecryptable`},z=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),B=(e,t)=>e.participant===t.participant&&e.source===t.source,V=0;var H=class{ring;mid;slot=V++;recovery;counts=z();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new I(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=z(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:e,data:t},n){return e===null?R:e===`red`?this.decryptRED(t,n):e===`unlabeled`?this.decryptUnlabeled(t,n):this.decryptUnits(P[e],P[e].extract(t),n)}async decryptUnlabeled(e,t){let n=R;for(let r of[P.vp8,P.vp9,P.av1,P.h264]){let i=r.extract(e),a=i[0]&&p(i[0].ciphertext);if(!a||!b(a.kid))continue;let o=await this.decryptUnits(r,i,t);if(o.kind===`decrypted`||o.kind===`repeat`)return o;o.kind===`forged`&&(n=o)}return n}async decryptUnits(t,n,r){let i=R;for(let a of n){let n=await this.decryptUnit(t,a,r);if(n.kind!==`decrypted`)return n;if(i.kind!==`decrypted`)i=n;else if(B(i.origin,n.origin))i={...n,data:e([i.data,n.data])};else return L}return i}async decryptRED(e,t){let n=i(e);if(!n)return R;let r=await this.decryptUnit(P.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let o=[];for(let{offset:e,data:i}of n.redundant){let n=p(i),a=n&&this.ring.findContext(n.kid);if(!a||!B(a.origin,r.origin)||!a.window.isFresh(n.counter))continue;let s=await this.decryptUnit(P.opus,{ciphertext:i},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});s.kind===`decrypted`?o.push({offset:e,data:s.data}):s.kind===`forged`&&this.counts.forged++}return{...r,data:a({redundant:o,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let a=p(n),o=a&&(this.ring.findContext(a.kid)??await this.ring.awaitContext(a.kid));if(!o)return R;let s=await(await o.key).decrypt(a,F(t,r),n);return s?o.window.accept(a.counter,i)?{kind:`decrypted`,origin:o.origin,data:r?e([r,s]):s}:{kind:`repeat`,first:o.window.findArrival(a.counter)}:L}};async function U(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await h.derive(await m(n(`000102030405060708090a0b0c0d0e0f`)),291),a=p(r);return a!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(a,e,r))?.join()===t.join()&&await i.decrypt(a,t,r)===null}var W=class{ring;recovery;sentBlocks=[];sentCiphertext=!1;paused=!1;resumedAt=null;malformed=0;constructor(e,t){this.ring=e,this.recovery=new I(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`;if(n&&this.awaitsKeyFrame(e))return null;this.paused=this.ring.sendMode===`nothing`,this.resumedAt=null,n&&this.sentCiphertext&&this.recovery.noteDropped(e),this.sentCiphertext=!n;let r=n?e.data:await this.encryptFrame(e,t);return r?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),r}takeFailure(){return this.malformed<50?!1:(this.malformed=0,!0)}awaitsKeyFrame(e){return!this.paused||this.recovery.checkDecodable(e)?!1:(this.resumedAt??=performance.now(),performance.now()-this.resumedAt<2e3)}async encryptFrame(e,t){return e.codec===null||e.codec===`unlabeled`?this.dropMalformed():e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(P[e.codec],e.data,t)}dropMalformed(){return this.malformed++,null}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return this.dropMalformed();this.malformed=0;let i=await this.ring.encrypt(n,F(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=i(e);if(!r)return this.dropMalformed();if(r.primary.length===0)return null;let o=await this.encryptWithLayout(P.opus,r.primary,n);if(!o)return null;let s=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:o})>16&&this.sentBlocks.shift(),a({redundant:s,primary:o})}};let G=self,K=new x,q=/* @__PURE__ */ new Set,J=/* @__PURE__ */ new Map,Y=/* @__PURE__ */ new Map;function X(e,t,n){let r=e.getMetadata(),i=new Uint8Array(e.data),a=`type`in e?e.type===`key`?`key`:`delta`:`audio`;return{data:i,codec:t.identify({data:i,type:a},r,Y.get(n)??[]),type:a,rtpTimestamp:r.rtpTimestamp??e.timestamp}}async function Z({options:e,readable:t,writable:n},r){let i=new u(`sender`in e?`send`:`receive`),a=t.getReader(),o=n.getWriter();for(;;){let t=(await a.read().catch(()=>null))?.value;if(!t)return;let n=await r(X(t,i,e.mid));n&&(n.buffer!==t.data&&(t.data=n.buffer),o.write(t).catch(()=>void 0))}}async function Q(e){let{options:t}=e;if(!(`sender`in t)){let n=new H(K,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));q.add(n),await Z(e,e=>n.process(e)),q.delete(n);return}let n=new W(K,()=>{let n=()=>G.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await Z(e,async e=>{let r=J.get(t.sender)??t.source,i=await n.process(e,r);return n.takeFailure()&&G.postMessage({type:`unencryptable`,source:r}),i})}G.onrtctransform=({transformer:e})=>{Q(e).catch(e=>G.postMessage({type:`failed`,reason:String(e)}))},G.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:K.addEpoch(e.keys);break;case`setSendMode`:K.sendMode=e.mode;break;case`acceptPlaintext`:K.acceptsPlaintext=e.accept;break;case`setSource`:J.set(e.sender,e.source);break;case`setAnswer`:Y=c(e.sdp);break;case`attachStreams`:G.onrtctransform({transformer:e});break;case`selfTest`:U().catch(()=>!1).then(e=>G.postMessage({type:`selfTested`,passed:e}))}G.postMessage({type:`done`})},setInterval(()=>{G.postMessage({type:`report`,slots:[...q].flatMap(e=>e.takeReport()??[])})},1e3)})();", zu = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Ru], { type: "text/javascript;charset=utf-8" });
+function Bu(e) {
 	let t;
 	try {
-		if (t = Ru && (self.URL || self.webkitURL).createObjectURL(Ru), !t) throw "";
+		if (t = zu && (self.URL || self.webkitURL).createObjectURL(zu), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Lu), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Ru), { name: e?.name });
 	}
 }
 // src/lib/e2ee/transform.ts
-var Bu = 1e4, Vu = { encodedInsertableStreams: !0 };
-function Hu(e) {
-	return new Wu(e);
+var Vu = 1e4, Hu = { encodedInsertableStreams: !0 };
+function Uu(e) {
+	return new Gu(e);
 }
-async function Uu() {
+async function Wu() {
 	if (typeof RTCRtpScriptTransform != "function" && !("createEncodedStreams" in (globalThis.RTCRtpSender?.prototype ?? {}))) return !1;
 	let e;
 	try {
-		e = new zu();
+		e = new Bu();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!0), Bu), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), Vu), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var Wu = class {
+var Gu = class {
 	hooks;
-	worker = new zu();
+	worker = new Bu();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -6741,13 +6741,13 @@ var Wu = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && Gu(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "unencryptable" ? this.hooks.unencryptable?.(e.source) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && Ku(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function Gu(e) {
+async function Ku(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -6781,7 +6781,7 @@ function R(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function Ku(e, t) {
+function qu(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -6790,13 +6790,13 @@ function Ku(e, t) {
 		}
 	};
 }
-function qu(e, t) {
-	return Yu(e, t, (e, t) => t);
-}
 function Ju(e, t) {
+	return Xu(e, t, (e, t) => t);
+}
+function Yu(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function Yu(e, t, n) {
+function Xu(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -6808,10 +6808,10 @@ function Yu(e, t, n) {
 		}
 	};
 }
-function Xu(e) {
+function Zu(e) {
 	return () => [e, 0];
 }
-function Zu() {
+function Qu() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -6836,35 +6836,35 @@ function V(e, t) {
 		return [i, a];
 	};
 }
-function Qu(e) {
+function $u(e) {
 	return (t) => V(e, (e) => e)(t);
 }
-var $u = [0, () => {}], ed = (e) => [1, (t, n) => {
+var ed = [0, () => {}], td = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], td = (e, t) => {
+}], nd = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, nd = (e) => [2, (t, n) => {
+}, rd = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], rd = (e, t) => {
+}], id = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, id = (e) => [4, (t, n) => {
+}, ad = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], ad = (e, t) => {
+}], od = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, od = (e) => [8, (t, n) => {
+}, sd = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], sd = (e, t) => {
+}], cd = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -6872,12 +6872,12 @@ var $u = [0, () => {}], ed = (e) => [1, (t, n) => {
 		return;
 	}
 }, H = (e) => {
-	let [t, n] = cd(e.length);
+	let [t, n] = ld(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function cd(e) {
+function ld(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -6889,35 +6889,35 @@ function cd(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new So("Length too large to encode (max is 2^30 - 1)");
+	throw new Co("Length too large to encode (max is 2^30 - 1)");
 }
-function ld(e, t = 0) {
-	if (t >= e.length) throw new So("Offset beyond buffer");
+function ud(e, t = 0) {
+	if (t >= e.length) throw new Co("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new So("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new Co("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new So("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new Co("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new So("8-byte length not supported in this implementation");
+	throw new Co("8-byte length not supported in this implementation");
 }
 var U = (e, t) => {
-	if (t >= e.length) throw new So("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = ld(e, t), i = r + n;
-	if (t + i > e.length) throw new So("Data length exceeds buffer");
+	if (t >= e.length) throw new Co("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = ud(e, t), i = r + n;
+	if (t + i > e.length) throw new Co("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function W(e) {
@@ -6929,7 +6929,7 @@ function W(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = cd(n);
+		let [i, a] = ld(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -6949,42 +6949,42 @@ function G(e) {
 		return [s, a];
 	};
 }
-function ud(e) {
-	return V([W(V([B(H, mo), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
-}
 function dd(e) {
-	return L(G(R([L(U, po), e], (e, t) => [e, t])), (e) => {
+	return V([W(V([B(H, ho), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+}
+function fd(e) {
+	return L(G(R([L(U, mo), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function fd(e, t) {
+function pd(e, t) {
 	return B(W(V([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function pd(e, t) {
+function md(e, t) {
 	return L(G(R([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function md(e) {
-	return B(W(V([od, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
-}
 function hd(e) {
-	return L(G(R([sd, e], (e, t) => [e, t])), (e) => new Map(e));
+	return B(W(V([sd, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+}
+function gd(e) {
+	return L(G(R([cd, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function gd(e, t, n) {
-	return n.digest(_d(e, t));
+function _d(e, t, n) {
+	return n.digest(vd(e, t));
 }
-function _d(e, t) {
+function vd(e, t) {
 	let n = new TextEncoder().encode(e);
-	return z(Qu([H, H]))([n, t]);
+	return z($u([H, H]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function vd(e) {
+function yd(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -6997,9 +6997,9 @@ function vd(e) {
 		}];
 	};
 }
-function yd(e) {
+function bd(e) {
 	return (t, n) => {
-		if (td(t, n)?.[0] == 1) {
+		if (nd(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -7007,29 +7007,29 @@ function yd(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function bd(e) {
-	return (t) => Object.values(e).includes(t) ? xd(e)[t] : void 0;
-}
 function xd(e) {
+	return (t) => Object.values(e).includes(t) ? Sd(e)[t] : void 0;
+}
+function Sd(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Sd(e) {
+function Cd(e) {
 	return (t) => {
-		let n = bd(e)(t);
+		let n = xd(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Cd(e) {
+function wd(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var wd = {
+var Td = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -7049,219 +7049,219 @@ var wd = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Td = B(nd, Cd(wd)), Ed = Ku(rd, Sd(wd)), Dd = {
+}, Ed = B(rd, wd(Td)), Dd = qu(id, Cd(Td)), Od = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, Od = B(nd, (e) => Dd[e]), kd = Ku(rd, bd(Dd));
+}, kd = B(rd, (e) => Od[e]), Ad = qu(id, xd(Od));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function Ad(e, t) {
+function jd(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var jd = (e) => typeof e == "number" ? nd(e) : Od(e), Md = Ju(kd, rd), Nd = V([jd, H], (e) => [e.extensionType, e.extensionData]), Pd = R([Md, U], (e, t) => ({
+var Md = (e) => typeof e == "number" ? rd(e) : kd(e), Nd = Yu(Ad, id), Pd = V([Md, H], (e) => [e.extensionType, e.extensionData]), Fd = R([Nd, U], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Fd(e, t) {
-	return e.filter((e) => !Id(e.extensionType)).every((e) => t.extensions.includes(Ld(e.extensionType)));
-}
-function Id(e) {
-	return typeof e != "number";
+function Id(e, t) {
+	return e.filter((e) => !Ld(e.extensionType)).every((e) => t.extensions.includes(Rd(e.extensionType)));
 }
 function Ld(e) {
-	return typeof e == "number" ? e : Dd[e];
+	return typeof e != "number";
+}
+function Rd(e) {
+	return typeof e == "number" ? e : Od[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function Rd(e, t, n, r) {
-	return r.sign(e, z(Qu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function zd(e, t, n, r) {
+	return r.sign(e, z($u([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function zd(e, t, n, r, i) {
-	return i.verify(e, z(Qu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function Bd(e, t, n, r, i) {
+	return i.verify(e, z($u([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Bd = { mls10: 1 }, Vd = B(nd, (e) => Bd[e]), Hd = Ku(rd, bd(Bd)), Ud = {
+var Vd = { mls10: 1 }, Hd = B(rd, (e) => Vd[e]), Ud = qu(id, xd(Vd)), Wd = {
 	basic: 1,
 	x509: 2
-}, Wd = B(nd, Cd(Ud)), Gd = Ku(rd, Sd(Ud)), Kd = V([
-	W(Vd),
-	W(Td),
-	W(nd),
-	W(nd),
-	W(Wd)
+}, Gd = B(rd, wd(Wd)), Kd = qu(id, Cd(Wd)), qd = V([
+	W(Hd),
+	W(Ed),
+	W(rd),
+	W(rd),
+	W(Gd)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), qd = R([
-	G(Hd),
-	G(Ed),
-	G(rd),
-	G(rd),
-	G(Gd)
+]), Jd = R([
+	G(Ud),
+	G(Dd),
+	G(id),
+	G(id),
+	G(Kd)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), Jd = V([Wd, H], (e) => [e.credentialType, e.identity]), Yd = V([Wd, W(H)], (e) => [e.credentialType, e.certificates]), Xd = V([Wd, H], (e) => [e.credentialType, e.data]), Zd = (e) => {
+})), Yd = V([Gd, H], (e) => [e.credentialType, e.identity]), Xd = V([Gd, W(H)], (e) => [e.credentialType, e.certificates]), Zd = V([Gd, H], (e) => [e.credentialType, e.data]), Qd = (e) => {
 	switch (e.credentialType) {
-		case "basic": return Jd(e);
-		case "x509": return Yd(e);
-		default: return Xd(e);
+		case "basic": return Yd(e);
+		case "x509": return Xd(e);
+		default: return Zd(e);
 	}
-}, Qd = L(U, (e) => ({
+}, $d = L(U, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), $d = L(G(U), (e) => ({
+})), ef = L(G(U), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), ef = qu(Gd, (e) => {
+})), tf = Ju(Kd, (e) => {
 	switch (e) {
-		case "basic": return Qd;
-		case "x509": return $d;
+		case "basic": return $d;
+		case "x509": return ef;
 	}
-}), tf = {
+}), nf = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, nf = B(ed, (e) => tf[e]), rf = Ku(td, bd(tf)), af = V([od, od], (e) => [e.notBefore, e.notAfter]), of = R([sd, sd], (e, t) => ({
+}, rf = B(td, (e) => nf[e]), af = qu(nd, xd(nf)), of = V([sd, sd], (e) => [e.notBefore, e.notAfter]), sf = R([cd, cd], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), sf = {
+})), cf = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, cf = V([
+}, lf = V([
 	H,
 	H,
-	Zd,
-	Kd
+	Qd,
+	qd
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), lf = R([
+]), uf = R([
 	U,
 	U,
-	ef,
-	qd
+	tf,
+	Jd
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), uf = V([
-	nf,
-	af,
-	W(Nd)
+})), df = V([
+	rf,
+	of,
+	W(Pd)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), df = V([nf, W(Nd)], (e) => [e.leafNodeSource, e.extensions]), ff = V([
-	nf,
+]), ff = V([rf, W(Pd)], (e) => [e.leafNodeSource, e.extensions]), pf = V([
+	rf,
 	H,
-	W(Nd)
+	W(Pd)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), pf = (e) => {
+]), mf = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return uf(e);
-		case "update": return df(e);
-		case "commit": return ff(e);
+		case "key_package": return df(e);
+		case "update": return ff(e);
+		case "commit": return pf(e);
 	}
-}, mf = R([of, G(Pd)], (e, t) => ({
+}, hf = R([sf, G(Fd)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), hf = L(G(Pd), (e) => ({
+})), gf = L(G(Fd), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), gf = R([U, G(Pd)], (e, t) => ({
+})), _f = R([U, G(Fd)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), _f = qu(rf, (e) => {
+})), vf = Ju(af, (e) => {
 	switch (e) {
-		case "key_package": return mf;
-		case "update": return hf;
-		case "commit": return gf;
+		case "key_package": return hf;
+		case "update": return gf;
+		case "commit": return _f;
 	}
-}), vf = V([
-	df,
-	H,
-	id
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), yf = V([
+}), yf = V([
 	ff,
 	H,
-	id
+	ad
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), bf = (e) => {
-	switch (e.leafNodeSource) {
-		case "key_package": return uf(e);
-		case "update": return vf(e);
-		case "commit": return yf(e);
-	}
-}, xf = R([
-	hf,
-	U,
+]), bf = V([
+	pf,
+	H,
 	ad
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), xf = (e) => {
+	switch (e.leafNodeSource) {
+		case "key_package": return df(e);
+		case "update": return yf(e);
+		case "commit": return bf(e);
+	}
+}, Sf = R([
+	gf,
+	U,
+	od
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Sf = R([
-	gf,
+})), Cf = R([
+	_f,
 	U,
-	ad
+	od
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-qu(rf, (e) => {
+Ju(af, (e) => {
 	switch (e) {
-		case "key_package": return mf;
-		case "update": return xf;
-		case "commit": return Sf;
+		case "key_package": return hf;
+		case "update": return Sf;
+		case "commit": return Cf;
 	}
 });
-var Cf = V([cf, bf], (e) => [e, e]), wf = V([
-	cf,
-	pf,
+var wf = V([lf, xf], (e) => [e, e]), Tf = V([
+	lf,
+	mf,
 	H
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Tf = R([
-	lf,
-	_f,
+]), Ef = R([
+	uf,
+	vf,
 	U
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Ef = Ku(Tf, (e) => e.leafNodeSource === "key_package" ? e : void 0), Df = Ku(Tf, (e) => e.leafNodeSource === "commit" ? e : void 0), Of = Ku(Tf, (e) => e.leafNodeSource === "update" ? e : void 0);
-function kf(e, t, n) {
+})), Df = qu(Ef, (e) => e.leafNodeSource === "key_package" ? e : void 0), Of = qu(Ef, (e) => e.leafNodeSource === "commit" ? e : void 0), kf = qu(Ef, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Af(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -7281,66 +7281,66 @@ function kf(e, t, n) {
 		};
 	}
 }
-async function Af(e, t, n) {
-	return {
-		...e,
-		signature: await Rd(t, "LeafNodeTBS", z(Cf)(e), n)
-	};
-}
 async function jf(e, t, n) {
 	return {
 		...e,
-		signature: await Rd(t, "LeafNodeTBS", z(Cf)(e), n)
+		signature: await zd(t, "LeafNodeTBS", z(wf)(e), n)
 	};
 }
-function Mf(e, t, n, r) {
-	return zd(e.signaturePublicKey, "LeafNodeTBS", z(Cf)(kf(e, t, n)), e.signature, r);
+async function Mf(e, t, n) {
+	return {
+		...e,
+		signature: await zd(t, "LeafNodeTBS", z(wf)(e), n)
+	};
 }
-function Nf(e, t) {
-	return zd(e.signaturePublicKey, "LeafNodeTBS", z(Cf)(e), e.signature, t);
+function Nf(e, t, n, r) {
+	return Bd(e.signaturePublicKey, "LeafNodeTBS", z(wf)(Af(e, t, n)), e.signature, r);
+}
+function Pf(e, t) {
+	return Bd(e.signaturePublicKey, "LeafNodeTBS", z(wf)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Pf = V([
-	Vd,
-	Td,
+var Ff = V([
+	Hd,
+	Ed,
 	H,
-	wf,
-	W(Nd)
+	Tf,
+	W(Pd)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Ff = R([
-	Hd,
-	Ed,
+]), If = R([
+	Ud,
+	Dd,
 	U,
-	Ef,
-	G(Pd)
+	Df,
+	G(Fd)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), If = V([Pf, H], (e) => [e, e.signature]), Lf = R([Ff, U], (e, t) => ({
+})), Lf = V([Ff, H], (e) => [e, e.signature]), Rf = R([If, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function Rf(e, t, n) {
+async function zf(e, t, n) {
 	return {
 		...e,
-		signature: await Rd(t, "KeyPackageTBS", z(Pf)(e), n)
+		signature: await zd(t, "KeyPackageTBS", z(Ff)(e), n)
 	};
 }
-async function zf(e, t) {
-	return zd(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(Pf)(e), e.signature, t);
+async function Bf(e, t) {
+	return Bd(e.leafNode.signaturePublicKey, "KeyPackageTBS", z(Ff)(e), e.signature, t);
 }
-function Bf(e, t) {
-	return gd("MLS 1.0 KeyPackage Reference", z(If)(e), t);
+function Vf(e, t) {
+	return _d("MLS 1.0 KeyPackage Reference", z(Lf)(e), t);
 }
-async function Vf(e, t, n, r, i, a, o) {
+async function Hf(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -7355,20 +7355,20 @@ async function Vf(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await Rf({
+		publicPackage: await zf({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await jf(u, i.signKey, a.signature),
+			leafNode: await Mf(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function Hf(e, t, n, r, i) {
-	return i.expand(e, z(Qu([
-		nd,
+function Uf(e, t, n, r, i) {
+	return i.expand(e, z($u([
+		rd,
 		H,
 		H
 	]))([
@@ -7378,72 +7378,72 @@ function Hf(e, t, n, r, i) {
 	]), r);
 }
 async function K(e, t, n) {
-	return Hf(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return Uf(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var Uf = {
+var Wf = {
 	external: 1,
 	resumption: 2
-}, Wf = B(ed, (e) => Uf[e]), Gf = Ku(td, bd(Uf)), Kf = {
+}, Gf = B(td, (e) => Wf[e]), Kf = qu(nd, xd(Wf)), qf = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, qf = B(ed, (e) => Kf[e]), Jf = Ku(td, bd(Kf)), Yf = V([Wf, H], (e) => [e.psktype, e.pskId]), Xf = V([
-	Wf,
-	qf,
+}, Jf = B(td, (e) => qf[e]), Yf = qu(nd, xd(qf)), Xf = V([Gf, H], (e) => [e.psktype, e.pskId]), Zf = V([
+	Gf,
+	Jf,
 	H,
-	od
+	sd
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), Zf = R([
-	Jf,
+]), Qf = R([
+	Yf,
 	U,
-	sd
+	cd
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), Qf = (e) => {
+})), $f = (e) => {
 	switch (e.psktype) {
-		case "external": return Yf(e);
-		case "resumption": return Xf(e);
+		case "external": return Xf(e);
+		case "resumption": return Zf(e);
 	}
-}, $f = qu(Gf, (e) => {
+}, ep = Ju(Kf, (e) => {
 	switch (e) {
 		case "external": return L(U, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return L(Zf, (t) => ({
+		case "resumption": return L(Qf, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), ep = V([Qf, H], (e) => [e, e.pskNonce]), tp = R([$f, U], (e, t) => ({
+}), tp = V([$f, H], (e) => [e, e.pskNonce]), np = R([ep, U], (e, t) => ({
 	...e,
 	pskNonce: t
-})), np = V([
-	ep,
-	nd,
-	nd
+})), rp = V([
+	tp,
+	rd,
+	rd
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function rp(e, t, n, r, i, a) {
+async function ip(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await Hf(await a.kdf.extract(o, n), "derived psk", z(np)({
+	return a.kdf.extract(await Uf(await a.kdf.extract(o, n), "derived psk", z(rp)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var ip = {
+var ap = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -7451,86 +7451,86 @@ var ip = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, ap = B(nd, (e) => ip[e]), op = Ku(rd, bd(ip)), sp = B(If, (e) => e.keyPackage), cp = L(Lf, (e) => ({ keyPackage: e })), lp = B(wf, (e) => e.leafNode), up = L(Of, (e) => ({ leafNode: e })), dp = B(id, (e) => e.removed), fp = L(ad, (e) => ({ removed: e })), pp = B(ep, (e) => e.preSharedKeyId), mp = L(tp, (e) => ({ preSharedKeyId: e })), hp = V([
+}, op = B(rd, (e) => ap[e]), sp = qu(id, xd(ap)), cp = B(Lf, (e) => e.keyPackage), lp = L(Rf, (e) => ({ keyPackage: e })), up = B(Tf, (e) => e.leafNode), dp = L(kf, (e) => ({ leafNode: e })), fp = B(ad, (e) => e.removed), pp = L(od, (e) => ({ removed: e })), mp = B(tp, (e) => e.preSharedKeyId), hp = L(np, (e) => ({ preSharedKeyId: e })), gp = V([
 	H,
-	Vd,
-	Td,
-	W(Nd)
+	Hd,
+	Ed,
+	W(Pd)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), gp = R([
+]), _p = R([
 	U,
-	Hd,
-	Ed,
-	G(Pd)
+	Ud,
+	Dd,
+	G(Fd)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), _p = B(H, (e) => e.kemOutput), vp = L(U, (e) => ({ kemOutput: e })), yp = B(W(Nd), (e) => e.extensions), bp = L(G(Pd), (e) => ({ extensions: e })), xp = V([ap, sp], (e) => [e.proposalType, e.add]), Sp = V([ap, lp], (e) => [e.proposalType, e.update]), Cp = V([ap, dp], (e) => [e.proposalType, e.remove]), wp = V([ap, pp], (e) => [e.proposalType, e.psk]), Tp = V([ap, hp], (e) => [e.proposalType, e.reinit]), Ep = V([ap, _p], (e) => [e.proposalType, e.externalInit]), Dp = V([ap, yp], (e) => [e.proposalType, e.groupContextExtensions]), Op = V([nd, H], (e) => [e.proposalType, e.proposalData]), kp = (e) => {
+})), vp = B(H, (e) => e.kemOutput), yp = L(U, (e) => ({ kemOutput: e })), bp = B(W(Pd), (e) => e.extensions), xp = L(G(Fd), (e) => ({ extensions: e })), Sp = V([op, cp], (e) => [e.proposalType, e.add]), Cp = V([op, up], (e) => [e.proposalType, e.update]), wp = V([op, fp], (e) => [e.proposalType, e.remove]), Tp = V([op, mp], (e) => [e.proposalType, e.psk]), Ep = V([op, gp], (e) => [e.proposalType, e.reinit]), Dp = V([op, vp], (e) => [e.proposalType, e.externalInit]), Op = V([op, bp], (e) => [e.proposalType, e.groupContextExtensions]), kp = V([rd, H], (e) => [e.proposalType, e.proposalData]), Ap = (e) => {
 	switch (e.proposalType) {
-		case "add": return xp(e);
-		case "update": return Sp(e);
-		case "remove": return Cp(e);
-		case "psk": return wp(e);
-		case "reinit": return Tp(e);
-		case "external_init": return Ep(e);
-		case "group_context_extensions": return Dp(e);
-		default: return Op(e);
+		case "add": return Sp(e);
+		case "update": return Cp(e);
+		case "remove": return wp(e);
+		case "psk": return Tp(e);
+		case "reinit": return Ep(e);
+		case "external_init": return Dp(e);
+		case "group_context_extensions": return Op(e);
+		default: return kp(e);
 	}
-}, Ap = L(cp, (e) => ({
+}, jp = L(lp, (e) => ({
 	proposalType: "add",
 	add: e
-})), jp = L(up, (e) => ({
+})), Mp = L(dp, (e) => ({
 	proposalType: "update",
 	update: e
-})), Mp = L(fp, (e) => ({
+})), Np = L(pp, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Np = L(mp, (e) => ({
+})), Pp = L(hp, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Pp = L(gp, (e) => ({
+})), Fp = L(_p, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), Fp = L(vp, (e) => ({
+})), Ip = L(yp, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), Ip = L(bp, (e) => ({
+})), Lp = L(xp, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function Lp(e) {
+function Rp(e) {
 	return L(U, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var Rp = Ju(qu(op, (e) => {
+var zp = Yu(Ju(sp, (e) => {
 	switch (e) {
-		case "add": return Ap;
-		case "update": return jp;
-		case "remove": return Mp;
-		case "psk": return Np;
-		case "reinit": return Pp;
-		case "external_init": return Fp;
-		case "group_context_extensions": return Ip;
+		case "add": return jp;
+		case "update": return Mp;
+		case "remove": return Np;
+		case "psk": return Pp;
+		case "reinit": return Fp;
+		case "external_init": return Ip;
+		case "group_context_extensions": return Lp;
 	}
-}), qu(rd, (e) => Lp(e))), zp = {
+}), Ju(id, (e) => Rp(e))), Bp = {
 	proposal: 1,
 	reference: 2
-}, Bp = B(ed, (e) => zp[e]), Vp = Ku(td, bd(zp)), Hp = V([Bp, kp], (e) => [e.proposalOrRefType, e.proposal]), Up = V([Bp, H], (e) => [e.proposalOrRefType, e.reference]), Wp = (e) => {
+}, Vp = B(td, (e) => Bp[e]), Hp = qu(nd, xd(Bp)), Up = V([Vp, Ap], (e) => [e.proposalOrRefType, e.proposal]), Wp = V([Vp, H], (e) => [e.proposalOrRefType, e.reference]), Gp = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return Hp(e);
-		case "reference": return Up(e);
+		case "proposal": return Up(e);
+		case "reference": return Wp(e);
 	}
-}, Gp = qu(Vp, (e) => {
+}, Kp = Ju(Hp, (e) => {
 	switch (e) {
-		case "proposal": return L(Rp, (t) => ({
+		case "proposal": return L(zp, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -7541,21 +7541,21 @@ var Rp = Ju(qu(op, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function Kp(e, t, n, r, i) {
-	return i.seal(e, r, z(Qu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function qp(e, t, n, r, i) {
+	return i.seal(e, r, z($u([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function qp(e, t, n, r, i, a) {
-	return a.open(e, r, i, z(Qu([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function Jp(e, t, n, r, i, a) {
+	return a.open(e, r, i, z($u([H, H]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var Jp = V([
-	Vd,
-	Td,
+var Yp = V([
+	Hd,
+	Ed,
 	H,
-	od,
+	sd,
 	H,
 	H,
-	W(Nd)
+	W(Pd)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -7564,14 +7564,14 @@ var Jp = V([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), Yp = R([
-	Hd,
-	Ed,
+]), Xp = R([
+	Ud,
+	Dd,
 	U,
-	sd,
+	cd,
 	U,
 	U,
-	G(Pd)
+	G(Fd)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -7581,29 +7581,29 @@ var Jp = V([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function Xp(e, t, n, r) {
-	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return Hf(await n.extract(t, i), "epoch", z(Jp)(e), n.size, n);
-}
 async function Zp(e, t, n, r) {
-	return Hf(await r.extract(t, n), "joiner", z(Jp)(e), r.size, r);
+	let i = r === void 0 ? new Uint8Array(n.size) : r;
+	return Uf(await n.extract(t, i), "epoch", z(Yp)(e), n.size, n);
+}
+async function Qp(e, t, n, r) {
+	return Uf(await r.extract(t, n), "joiner", z(Yp)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var Qp = {
+var $p = {
 	leaf: 1,
 	parent: 2
-}, $p = B(ed, (e) => Qp[e]), em = Ku(td, bd(Qp)), tm = V([
+}, em = B(td, (e) => $p[e]), tm = qu(nd, xd($p)), nm = V([
 	H,
 	H,
-	W(id)
+	W(ad)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), nm = R([
+]), rm = R([
 	U,
 	U,
-	G(ad)
+	G(od)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -7616,119 +7616,119 @@ function q(e) {
 function J(e) {
 	return e;
 }
-function rm(e) {
+function im(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function im(e) {
+function am(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function am(e) {
+function om(e) {
 	return e % 2 == 0;
 }
 function Y(e) {
 	return q(e * 2);
 }
-function om(e) {
+function sm(e) {
 	return J(e / 2);
 }
 function X(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function sm(e) {
+function cm(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function cm(e) {
-	return q((1 << rm(e)) - 1);
-}
 function lm(e) {
-	return cm(sm(e));
+	return q((1 << im(e)) - 1);
 }
 function um(e) {
-	let t = im(e);
+	return lm(cm(e));
+}
+function dm(e) {
+	let t = am(e);
 	if (t === 0) throw new P("leaf node has no children");
 	return q(e ^ 1 << t - 1);
 }
-function dm(e) {
-	let t = im(e);
+function fm(e) {
+	let t = am(e);
 	if (t === 0) throw new P("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
-function fm(e, t) {
-	if (e === lm(t)) throw new P("root node has no parent");
-	let n = im(e), r = e >> n + 1 & 1;
+function pm(e, t) {
+	if (e === um(t)) throw new P("root node has no parent");
+	let n = am(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
-function pm(e, t) {
-	let n = fm(e, t);
-	return e < n ? dm(n) : um(n);
-}
 function mm(e, t) {
-	let n = lm(t);
-	if (e === n) return [];
-	let r = [];
-	for (; e !== n;) e = fm(e, t), r.push(e);
-	return r;
+	let n = pm(e, t);
+	return e < n ? fm(n) : dm(n);
 }
 function hm(e, t) {
-	if (e === lm(t)) return [];
-	let n = mm(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => pm(e, t));
+	let n = um(t);
+	if (e === n) return [];
+	let r = [];
+	for (; e !== n;) e = pm(e, t), r.push(e);
+	return r;
 }
-function gm(e, t, n) {
-	return mm(e, X(n)).includes(t);
+function gm(e, t) {
+	if (e === um(t)) return [];
+	let n = hm(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => mm(e, t));
+}
+function _m(e, t, n) {
+	return hm(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var _m = (e) => {
+var vm = (e) => {
 	switch (e.nodeType) {
-		case "parent": return V([$p, tm], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return V([$p, wf], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return V([em, nm], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return V([em, Tf], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, vm = qu(em, (e) => {
+}, ym = Ju(tm, (e) => {
 	switch (e) {
-		case "parent": return L(nm, (t) => ({
+		case "parent": return L(rm, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return L(Tf, (t) => ({
+		case "leaf": return L(Ef, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function ym(e) {
+function bm(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function bm(e) {
+function xm(e) {
 	if (e[e.length - 1] === void 0) throw new P("The last node in the ratchet tree must be non-blank.");
-	let t = xm(e.length), n = e.slice();
+	let t = Sm(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function xm(e) {
+function Sm(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Sm(e) {
+function Cm(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Cm = B(W(vd(_m)), Sm), wm = L(G(yd(vm)), bm);
-function Tm(e) {
-	let t = e.findIndex((e, t) => e === void 0 && am(q(t)));
+var wm = B(W(yd(vm)), Cm), Tm = L(G(bd(ym)), xm);
+function Em(e) {
+	let t = e.findIndex((e, t) => e === void 0 && om(q(t)));
 	if (!(t < 0)) return q(t);
 }
-function Em(e, t) {
+function Dm(e, t) {
 	let n = q(e.length + 1);
 	return [[
 		...e,
@@ -7740,10 +7740,10 @@ function Em(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Dm(e, t) {
-	let n = Tm(e);
-	if (n === void 0) return Em(e, t);
-	let r = om(n), i = mm(n, X(e.length)), a = e.slice();
+function Om(e, t) {
+	let n = Em(e);
+	if (n === void 0) return Dm(e, t);
+	let r = sm(n), i = hm(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -7762,53 +7762,53 @@ function Dm(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function Om(e, t, n) {
-	let r = Y(n), i = mm(r, X(e.length)), a = e.slice();
+function km(e, t, n) {
+	let r = Y(n), i = hm(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function km(e, t) {
-	let n = Y(t), r = mm(n, X(e.length)), i = e.slice();
+function Am(e, t) {
+	let n = Y(t), r = hm(n, X(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Am(i);
+	return i[n] = void 0, jm(i);
 }
-function Am(e) {
-	return bm(Sm(e));
-}
-function jm(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (am(t)) return [];
-		let n = um(t), r = dm(t), i = jm(e, n), a = jm(e, r);
-		return [...i, ...a];
-	}
-	return am(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+function jm(e) {
+	return xm(Cm(e));
 }
 function Mm(e, t) {
-	let n = Y(e), r = om(q(t.length)), i = hm(n, r);
-	return mm(n, r).filter((e, n) => jm(t, i[n]).length !== 0);
+	let n = e[t];
+	if (n === void 0) {
+		if (om(t)) return [];
+		let n = dm(t), r = fm(t), i = Mm(e, n), a = Mm(e, r);
+		return [...i, ...a];
+	}
+	return om(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
 }
 function Nm(e, t) {
-	let n = Y(e), r = X(t.length), i = hm(n, r);
-	return mm(n, r).reduce((e, n, r) => {
-		let a = jm(t, i[r]);
+	let n = Y(e), r = sm(q(t.length)), i = gm(n, r);
+	return hm(n, r).filter((e, n) => Mm(t, i[n]).length !== 0);
+}
+function Pm(e, t) {
+	let n = Y(e), r = X(t.length), i = gm(n, r);
+	return hm(n, r).reduce((e, n, r) => {
+		let a = Mm(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function Pm(e, t) {
+function Fm(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = q(t);
-		am(e) && r(om(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		om(e) && r(sm(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -7816,12 +7816,12 @@ function Pm(e, t) {
 			}
 		});
 	}
-	return Am(n);
+	return jm(n);
 }
-function Fm(e, t, n) {
-	let r = lm(X(e.length)), i = Y(t);
+function Im(e, t, n) {
+	let r = um(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = fm(i, X(e.length));
+		i = pm(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new P("Expected parent node");
@@ -7830,40 +7830,40 @@ function Fm(e, t, n) {
 		}
 	}
 }
-function Im(e, t) {
-	return Fm(e, om(t), (e, t) => e)?.[0] ?? lm(X(e.length));
-}
 function Lm(e, t) {
+	return Im(e, sm(t), (e, t) => e)?.[0] ?? um(X(e.length));
+}
+function Rm(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (am(q(n)) && e !== void 0) {
+		if (om(q(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new P("Found parent node in leaf node position");
-			return Ad(z(wf)(e.leaf), z(wf)(t));
+			return jd(z(Tf)(e.leaf), z(Tf)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : om(q(n));
+	return n === -1 ? void 0 : sm(q(n));
 }
-function Rm(e, t) {
+function zm(e, t) {
 	let n = e[Y(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new N("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var zm = V([
-	$p,
-	id,
-	vd(wf)
+var Bm = V([
+	em,
+	ad,
+	yd(Tf)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), Bm = R([ad, yd(Tf)], (e, t) => ({
+]), Vm = R([od, bd(Ef)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), Vm = V([
-	$p,
-	vd(tm),
+})), Hm = V([
+	em,
+	yd(nm),
 	H,
 	H
 ], (e) => [
@@ -7871,8 +7871,8 @@ var zm = V([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), Hm = R([
-	yd(nm),
+]), Um = R([
+	bd(rm),
 	U,
 	U
 ], (e, t, n) => ({
@@ -7881,40 +7881,40 @@ var zm = V([
 	leftHash: t,
 	rightHash: n
 }));
-qu(em, (e) => {
+Ju(tm, (e) => {
 	switch (e) {
-		case "leaf": return Bm;
-		case "parent": return Hm;
+		case "leaf": return Vm;
+		case "parent": return Um;
 	}
 });
-async function Um(e, t) {
-	return Km(e, cm(e.length), t);
+async function Wm(e, t) {
+	return qm(e, lm(e.length), t);
 }
-var Wm = [];
-async function Gm(e, t, n, r) {
-	let i = [r, ...Object.values(n)], a = Wm[e];
+var Gm = [];
+async function Km(e, t, n, r) {
+	let i = [r, ...Object.values(n)], a = Gm[e];
 	if (a?.inputs.every((e, t) => e === i[t])) return a.hash;
 	let o = await r.digest(z(t)(n));
-	return Wm[e] = {
+	return Gm[e] = {
 		inputs: i,
 		hash: o
 	}, o;
 }
-async function Km(e, t, n) {
-	if (am(t)) {
+async function qm(e, t, n) {
+	if (om(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new P("Somehow found parent node in leaf position");
-		return await Gm(t, zm, {
+		return await Km(t, Bm, {
 			nodeType: "leaf",
-			leafIndex: om(t),
+			leafIndex: sm(t),
 			leafNode: r?.leaf
 		}, n);
 	}
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new P("Somehow found leaf node in parent position");
-		let i = await Km(e, um(t), n), a = await Km(e, dm(t), n);
-		return await Gm(t, Vm, {
+		let i = await qm(e, dm(t), n), a = await qm(e, fm(t), n);
+		return await Km(t, Hm, {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
@@ -7923,7 +7923,7 @@ async function Km(e, t, n) {
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var qm = V([
+var Jm = V([
 	H,
 	H,
 	H
@@ -7932,26 +7932,26 @@ var qm = V([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function Jm(e, t) {
+function Ym(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function Ym(e, t) {
+async function Xm(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || Jm(n, await Xm(e, t));
+	return n.length === 0 || Ym(n, await Zm(e, t));
 }
-function Xm(e, t) {
+function Zm(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = q(i);
-		if (!am(a) || r === void 0 || Zm(r) === void 0) return n;
-		let o = { ...await n }, s = lm(X(e.length));
+		if (!om(a) || r === void 0 || Qm(r) === void 0) return n;
+		let o = { ...await n }, s = um(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await Qm(e, a, t);
+			let [r, i] = await $m(e, a, t);
 			if (i === void 0) throw new P("Reached root before completing parent hash coeverage");
-			let s = Zm(n);
-			if (s !== void 0 && Ad(r, s)) {
+			let s = Qm(n);
+			if (s !== void 0 && jd(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -7963,41 +7963,41 @@ function Xm(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function Zm(e) {
+function Qm(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function Qm(e, t, n) {
-	let r = lm(X(e.length));
+async function $m(e, t, n) {
+	let r = um(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = Im(e, t), a = e[i];
+	let i = Lm(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? dm(i) : um(i);
+	let o = t < i ? fm(i) : dm(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new P("Expected non-blank parent Node");
-	let s = await Km(a.parent.unmergedLeaves.length === 0 ? e : Pm(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await qm(a.parent.unmergedLeaves.length === 0 ? e : Fm(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(z(qm)(c)), i];
+	return [await n.digest(z(Jm)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var $m = V([H, H], (e) => [e.kemOutput, e.ciphertext]), eh = R([U, U], (e, t) => ({
+var eh = V([H, H], (e) => [e.kemOutput, e.ciphertext]), th = R([U, U], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), th = V([H, W($m)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), nh = R([U, G(eh)], (e, t) => ({
+})), nh = V([H, W(eh)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), rh = R([U, G(th)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), rh = V([wf, W(th)], (e) => [e.leafNode, e.nodes]), ih = R([Df, G(nh)], (e, t) => ({
+})), ih = V([Tf, W(nh)], (e) => [e.leafNode, e.nodes]), ah = R([Of, G(rh)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function ah(e, t, n, r, i, a = []) {
+async function oh(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new P("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Nm(t, e), d = e.slice();
-	lh(d, t);
-	let [f, p] = await ch(u, s, t, d, i, new Set(a)), m = await sh(u, p, i), h = await Qm(m, Y(t), i.hash), g = await Af({
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Pm(t, e), d = e.slice();
+	uh(d, t);
+	let [f, p] = await lh(u, s, t, d, i, new Set(a)), m = await ch(u, p, i), h = await $m(m, Y(t), i.hash), g = await jf({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -8012,7 +8012,7 @@ async function ah(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await Um(m, i.hash), ee = {
+	let _ = await Wm(m, i.hash), ee = {
 		...n,
 		treeHash: _,
 		epoch: n.epoch + 1n
@@ -8021,17 +8021,17 @@ async function ah(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(te.map(oh(e, m, ee, i)))
+			nodes: await Promise.all(te.map(sh(e, m, ee, i)))
 		},
 		te,
 		l.privateKey
 	];
 }
-function oh(e, t, n, r) {
+function sh(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: ym(t[i.nodeIndex]),
+		hpkePublicKey: bm(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await Kp(await r.hpke.importPublicKey(ym(e[t])), "UpdatePathNode", z(Jp)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await qp(await r.hpke.importPublicKey(bm(e[t])), "UpdatePathNode", z(Yp)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -8039,9 +8039,9 @@ function oh(e, t, n, r) {
 		}))
 	});
 }
-async function sh(e, t, n) {
+async function ch(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await Qm(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await $m(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new P("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -8053,7 +8053,7 @@ async function sh(e, t, n) {
 	}
 	return t;
 }
-async function ch(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function lh(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -8074,27 +8074,27 @@ async function ch(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function lh(e, t) {
-	for (let n of mm(Y(t), X(e.length))) e[n] = void 0;
+function uh(e, t) {
+	for (let n of hm(Y(t), X(e.length))) e[n] = void 0;
 }
-async function uh(e, t, n, r, i = !1) {
+async function dh(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new P("Leaf node not defined or is parent");
-		if (Ad(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new N("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (jd(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new N("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && Ad(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new N("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && jd(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new N("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = Mm(t, e).reverse();
-	lh(a, t);
+	let o = Nm(t, e).reverse();
+	uh(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new N("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await Qm(a, t, r);
+		let n = await $m(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -8104,17 +8104,17 @@ async function uh(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!Ad((await Qm(a, Y(t), r))[0], n.leafNode.parentHash)) throw new N("Parent hash did not match the UpdatePath");
+	if (!jd((await $m(a, Y(t), r))[0], n.leafNode.parentHash)) throw new N("Parent hash did not match the UpdatePath");
 	return a;
 }
-function dh(e, t, n) {
-	let r = Nm(n, e);
-	for (let { nodeIndex: n } of r) if (gm(Y(t), n, e.length)) return n;
+function fh(e, t, n) {
+	let r = Pm(n, e);
+	for (let { nodeIndex: n } of r) if (_m(Y(t), n, e.length)) return n;
 	throw new N("Could not find common ancestor");
 }
-function fh(e, t, n, r) {
-	let i = Nm(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (gm(Y(t), a, e.length)) return {
+function ph(e, t, n, r) {
+	let i = Pm(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (_m(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -8122,38 +8122,38 @@ function fh(e, t, n, r) {
 	throw new N("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var ph = V([W(Wp), vd(rh)], (e) => [e.proposals, e.path]), mh = R([G(Gp), yd(ih)], (e, t) => ({
+var mh = V([W(Gp), yd(ih)], (e) => [e.proposals, e.path]), hh = R([G(Kp), bd(ah)], (e, t) => ({
 	proposals: e,
 	path: t
-})), hh = {
+})), gh = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, gh = B(ed, (e) => hh[e]), _h = Ku(td, bd(hh)), vh = {
+}, _h = B(td, (e) => gh[e]), vh = qu(nd, xd(gh)), yh = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, yh = (e) => B(nd, (e) => vh[e])(e), bh = Ku(rd, bd(vh)), xh = {
+}, bh = (e) => B(rd, (e) => yh[e])(e), xh = qu(id, xd(yh)), Sh = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Sh = B(ed, (e) => xh[e]), Ch = Ku(td, bd(xh)), wh = (e) => {
+}, Ch = B(td, (e) => Sh[e]), wh = qu(nd, xd(Sh)), Th = (e) => {
 	switch (e.senderType) {
-		case "member": return V([Sh, id], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return V([Sh, id], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return V([Ch, ad], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return V([Ch, ad], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Sh(e.senderType);
+		case "new_member_commit": return Ch(e.senderType);
 	}
-}, Th = qu(Ch, (e) => {
+}, Eh = Ju(wh, (e) => {
 	switch (e) {
-		case "member": return L(ad, (t) => ({
+		case "member": return L(od, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return L(ad, (t) => ({
+		case "external": return L(od, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -8161,32 +8161,32 @@ var ph = V([W(Wp), vd(rh)], (e) => [e.proposals, e.path]), mh = R([G(Gp), yd(ih)
 		case "new_member_commit": return L(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Eh(e) {
+function Dh(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Dh = V([gh, H], (e) => [e.contentType, e.applicationData]), Oh = V([gh, kp], (e) => [e.contentType, e.proposal]), kh = V([gh, ph], (e) => [e.contentType, e.commit]), Ah = (e) => {
+var Oh = V([_h, H], (e) => [e.contentType, e.applicationData]), kh = V([_h, Ap], (e) => [e.contentType, e.proposal]), Ah = V([_h, mh], (e) => [e.contentType, e.commit]), jh = (e) => {
 	switch (e.contentType) {
-		case "application": return Dh(e);
-		case "proposal": return Oh(e);
-		case "commit": return kh(e);
+		case "application": return Oh(e);
+		case "proposal": return kh(e);
+		case "commit": return Ah(e);
 	}
-}, jh = L(U, (e) => ({
+}, Mh = L(U, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), Mh = L(Rp, (e) => ({
+})), Nh = L(zp, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), Nh = L(mh, (e) => ({
+})), Ph = L(hh, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Ph = qu(_h, (e) => {
+})), Fh = Ju(vh, (e) => {
 	switch (e) {
-		case "application": return jh;
-		case "proposal": return Mh;
-		case "commit": return Nh;
+		case "application": return Mh;
+		case "proposal": return Nh;
+		case "commit": return Ph;
 	}
 });
-function Fh(e, t, n) {
+function Ih(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -8195,40 +8195,40 @@ function Fh(e, t, n) {
 		context: n
 	};
 }
-var Ih = V([
+var Lh = V([
 	H,
-	od,
-	wh,
+	sd,
+	Th,
 	H,
-	Ah
+	jh
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), Lh = R([
+]), Rh = R([
 	U,
-	sd,
-	Th,
+	cd,
+	Eh,
 	U,
-	Ph
+	Fh
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), Rh = V([
-	Vd,
-	yh,
-	Ih,
+})), zh = V([
+	Hd,
+	bh,
+	Lh,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return Jp(e.context);
+			case "new_member_commit": return Yp(e.context);
 			case "external":
-			case "new_member_proposal": return $u;
+			case "new_member_proposal": return ed;
 		}
 	}
 ], (e) => [
@@ -8236,19 +8236,19 @@ var Ih = V([
 	e.wireformat,
 	e.content,
 	e
-]), zh = (e) => {
+]), Bh = (e) => {
 	switch (e.contentType) {
-		case "commit": return Bh(e);
+		case "commit": return Vh(e);
 		case "application":
-		case "proposal": return $u;
+		case "proposal": return ed;
 	}
-}, Bh = B(H, (e) => e.confirmationTag), Vh = V([H, zh], (e) => [e.signature, e]), Hh = L(U, (e) => ({
+}, Vh = B(H, (e) => e.confirmationTag), Hh = V([H, Bh], (e) => [e.signature, e]), Uh = L(U, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function Uh(e) {
+function Wh(e) {
 	switch (e) {
-		case "commit": return R([U, Hh], (e, t) => ({
+		case "commit": return R([U, Uh], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -8259,19 +8259,19 @@ function Uh(e) {
 		}));
 	}
 }
-async function Wh(e, t, n, r, i, a) {
-	return zd(e, "FramedContentTBS", z(Rh)(Fh(n, t, i)), r.signature, a);
-}
-function Gh(e, t, n) {
-	return Rd(e, "FramedContentTBS", z(Rh)(t), n);
+async function Gh(e, t, n, r, i, a) {
+	return Bd(e, "FramedContentTBS", z(zh)(Ih(n, t, i)), r.signature, a);
 }
 function Kh(e, t, n) {
+	return zd(e, "FramedContentTBS", z(zh)(t), n);
+}
+function qh(e, t, n) {
 	return n.mac(e, t);
 }
-function qh(e, t, n, r) {
+function Jh(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function Jh(e, t, n, r, i, a, o) {
+async function Yh(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -8285,94 +8285,94 @@ async function Jh(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await Gh(a, s, o);
+	}, c = await Kh(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var Yh = V([
-	yh,
-	Ih,
-	Vh
+var Xh = V([
+	bh,
+	Lh,
+	Hh
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-qu(Lh, (e) => L(Uh(e.contentType), (t) => ({
+Ju(Rh, (e) => L(Wh(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var Xh = V([Rh, Vh], (e) => [e.contentTbs, e.auth]);
-function Zh(e, t, n) {
-	return n.mac(e, z(Xh)(t));
+var Zh = V([zh, Hh], (e) => [e.contentTbs, e.auth]);
+function Qh(e, t, n) {
+	return n.mac(e, z(Zh)(t));
 }
-function Qh(e, t, n, r) {
-	return r.verifyMac(e, n, z(Xh)(t));
+function $h(e, t, n, r) {
+	return r.verifyMac(e, n, z(Zh)(t));
 }
-function $h(e, t) {
-	return gd("MLS 1.0 Proposal Reference", z(Yh)(e), t);
+function eg(e, t) {
+	return _d("MLS 1.0 Proposal Reference", z(Xh)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var eg = V([
-	Jp,
-	W(Nd),
+var tg = V([
+	Yp,
+	W(Pd),
 	H,
-	id
+	ad
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), tg = R([
-	Yp,
-	G(Pd),
+]), ng = R([
+	Xp,
+	G(Fd),
 	U,
-	ad
+	od
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), ng = V([eg, H], (e) => [e, e.signature]), rg = R([tg, U], (e, t) => ({
+})), rg = V([tg, H], (e) => [e, e.signature]), ig = R([ng, U], (e, t) => ({
 	...e,
 	signature: t
 }));
-function ig(e) {
+function ag(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = wm(t.extensionData, 0);
-		if (e === void 0) throw new So("Could not decode RatchetTree");
+		let e = Tm(t.extensionData, 0);
+		if (e === void 0) throw new Co("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function ag(e, t, n) {
-	let r = await Rd(t, "GroupInfoTBS", z(eg)(e), n);
+async function og(e, t, n) {
+	let r = await zd(t, "GroupInfoTBS", z(tg)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function og(e, t, n) {
-	return zd(t, "GroupInfoTBS", z(eg)(e), e.signature, n);
+function sg(e, t, n) {
+	return Bd(t, "GroupInfoTBS", z(tg)(e), e.signature, n);
 }
-async function sg(e, t, n, r) {
-	let i = await K(await Xp(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function cg(e, t, n, r) {
+	let i = await K(await Zp(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function cg(e, t, n) {
+async function lg(e, t, n) {
 	return K(await n.extract(e, t), "welcome", n);
 }
-async function lg(e, t, n, r, i) {
-	return Hf(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function ug(e, t, n, r, i) {
+	return Uf(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function ug(e, t, n, r) {
-	let i = await Xp(n, e, r, t), a = await K(i, "encryption", r);
-	return [await dg(i, r), a];
+async function dg(e, t, n, r) {
+	let i = await Zp(n, e, r, t), a = await K(i, "encryption", r);
+	return [await fg(i, r), a];
 }
-async function dg(e, t) {
+async function fg(e, t) {
 	return {
 		initSecret: await K(e, "init", t),
 		senderDataSecret: await K(e, "sender data", t),
@@ -8384,8 +8384,8 @@ async function dg(e, t) {
 		epochAuthenticator: await K(e, "authentication", t)
 	};
 }
-async function fg(e, t, n, r, i) {
-	let a = await Zp(n, e, t, i), o = await cg(a, r, i), [s, c] = await ug(a, r, n, i);
+async function pg(e, t, n, r, i) {
+	let a = await Qp(n, e, t, i), o = await lg(a, r, i), [s, c] = await dg(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -8394,27 +8394,27 @@ async function fg(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var pg = V([
+var mg = V([
 	H,
-	id,
-	fd(id, H)
+	ad,
+	pd(ad, H)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), mg = R([
+]), hg = R([
 	U,
-	ad,
-	pd(ad, U)
+	od,
+	md(od, U)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), hg = V([pg, pg], (e) => [e.handshake, e.application]), gg = R([mg, mg], (e, t) => ({
+})), gg = V([mg, mg], (e) => [e.handshake, e.application]), _g = R([hg, hg], (e, t) => ({
 	handshake: e,
 	application: t
-})), _g = W(hg), vg = G(gg);
-function yg(e) {
+})), vg = W(gg), yg = G(_g);
+function bg(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -8423,121 +8423,121 @@ function yg(e) {
 	}
 	return t;
 }
-async function bg(e, t, n) {
+async function xg(e, t, n) {
 	return await Promise.all([].map(async (e) => {
-		let t = await xg(e, "application", n);
+		let t = await Sg(e, "application", n);
 		return {
-			handshake: await xg(e, "handshake", n),
+			handshake: await Sg(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function xg(e, t, n) {
+async function Sg(e, t, n) {
 	return {
-		secret: await Hf(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await Uf(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var Sg = V([
-	yh,
-	Ih,
+var Cg = V([
+	bh,
+	Lh,
 	H
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function Cg(e, t, n) {
-	let [r, i] = Sg(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function wg(e, t, n) {
+	let [r, i] = Cg(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function wg(e, t, n) {
+function Tg(e, t, n) {
 	let [r, i] = H(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var Tg = V([
+var Eg = V([
 	H,
-	vd(H),
-	W(ep)
+	yd(H),
+	W(tp)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), Eg = R([
+]), Dg = R([
 	U,
-	yd(U),
-	G(tp)
+	bd(U),
+	G(np)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), Dg = V([H, $m], (e) => [e.newMember, e.encryptedGroupSecrets]), Og = R([U, eh], (e, t) => ({
+})), Og = V([H, eh], (e) => [e.newMember, e.encryptedGroupSecrets]), kg = R([U, th], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), kg = V([
-	Td,
-	W(Dg),
+})), Ag = V([
+	Ed,
+	W(Og),
 	H
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), Ag = R([
-	Ed,
-	G(Og),
+]), jg = R([
+	Dd,
+	G(kg),
 	U
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function jg(e, t) {
-	return Hf(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
-}
 function Mg(e, t) {
-	return Hf(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+	return Uf(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-async function Ng(e, t, n) {
-	let r = await Mg(t, n), i = await jg(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, z(ng)(e));
+function Ng(e, t) {
+	return Uf(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function Pg(e, t, n, r) {
-	let i = await cg(t, n, r.kdf), a = await Mg(i, r), o = await jg(i, r);
-	return rg(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function Pg(e, t, n) {
+	let r = await Ng(t, n), i = await Mg(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, z(rg)(e));
 }
-function Fg(e, t, n, r) {
-	return Kp(e, "Welcome", t, z(Tg)(n), r);
+async function Fg(e, t, n, r) {
+	let i = await lg(t, n, r.kdf), a = await Ng(i, r), o = await Mg(i, r);
+	return ig(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-async function Ig(e, t, n, r) {
-	let i = n.secrets.find((e) => Ad(e.newMember, t));
+function Ig(e, t, n, r) {
+	return qp(e, "Welcome", t, z(Eg)(n), r);
+}
+async function Lg(e, t, n, r) {
+	let i = n.secrets.find((e) => jd(e.newMember, t));
 	if (i === void 0) throw new N("No matching secret found");
-	return Eg(await qp(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return Dg(await Jp(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function Lg(e) {
+function Rg(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function Rg(e, t, n, r) {
-	let i = lm(X(e.length)), a = (await zg(e, t, n, r))[i];
+async function zg(e, t, n, r) {
+	let i = um(X(e.length)), a = (await Bg(e, t, n, r))[i];
 	if (a === void 0) throw new P("Could not find secret for root");
 	return K(a, "path", r);
 }
-async function zg(e, t, n, r) {
-	let i = lm(X(e.length)), a = t, o = { [t]: n };
+async function Bg(e, t, n, r) {
+	let i = um(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = Im(e, a);
+		let t = Lm(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-fd(id, H), pd(ad, U);
-function Bg(e, t) {
+pd(ad, H), md(od, U);
+function Vg(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -8546,7 +8546,7 @@ function Bg(e, t) {
 		}
 	};
 }
-function Vg(e, t) {
+function Hg(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -8555,7 +8555,7 @@ function Vg(e, t) {
 		}
 	};
 }
-async function Hg(e, t, n) {
+async function Ug(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -8566,13 +8566,13 @@ async function Hg(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var Ug = V([kp, vd(id)], (e) => [e.proposal, e.senderLeafIndex]), Wg = R([Rp, yd(ad)], (e, t) => ({
+var Wg = V([Ap, yd(ad)], (e) => [e.proposal, e.senderLeafIndex]), Gg = R([zp, bd(od)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-ud(Ug), dd(Wg);
-function Gg(e, t, n, r) {
-	let i = po(e);
+dd(Wg), fd(Gg);
+function Kg(e, t, n, r) {
+	let i = mo(e);
 	return {
 		...t,
 		[i]: {
@@ -8582,28 +8582,28 @@ function Gg(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var Kg = { findPsk(e) {} };
-async function qg(e, t, n, r) {
+var qg = { findPsk(e) {} };
+async function Jg(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new N("Could not find pskId referenced in proposal");
-		return [await rp(o, i, c, a, e.length, n), [...s, i]];
+		return [await ip(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Jg(e, t, n) {
+function Yg(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Yg = R([
-	G(rd),
-	G(rd),
-	G(Gd)
+var Xg = R([
+	G(id),
+	G(id),
+	G(Kd)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Xg = {
+})), Zg = {
 	keyRetentionConfig: {
 		retainKeysForGenerations: 10,
 		retainKeysForEpochs: 4,
@@ -8615,10 +8615,10 @@ var Yg = R([
 	},
 	keyPackageEqualityConfig: {
 		compareKeyPackages(e, t) {
-			return Ad(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+			return jd(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 		},
 		compareKeyPackageToLeafNode(e, t) {
-			return Ad(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+			return jd(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 		}
 	},
 	paddingConfig: {
@@ -8628,39 +8628,39 @@ var Yg = R([
 	authService: { async validateCredential(e, t) {
 		return !0;
 	} }
-}, Zg = R([U, ef], (e, t) => ({
+}, Qg = R([U, tf], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-qu(L(U, (e) => new TextDecoder().decode(e)), (e) => {
+Ju(L(U, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return Xu({ kind: "active" });
-		case "suspendedPendingReinit": return L(gp, (e) => ({
+		case "active": return Zu({ kind: "active" });
+		case "suspendedPendingReinit": return L(_p, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return Xu({ kind: "removedFromGroup" });
-		default: return Zu();
+		case "removedFromGroup": return Zu({ kind: "removedFromGroup" });
+		default: return Qu();
 	}
 });
-var Qg = V([
+var $g = V([
 	H,
-	_g,
-	Cm,
+	vg,
+	wm,
 	H,
-	Jp
+	Yp
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), $g = R([
+]), e_ = R([
 	U,
-	vg,
-	wm,
+	yg,
+	Tm,
 	U,
-	Yp
+	Xp
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -8668,12 +8668,12 @@ var Qg = V([
 	senderDataSecret: r,
 	groupContext: i
 }));
-md(Qg), hd($g), md(Qg);
-function e_(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Co("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new Co("Cannot send messages after being removed from group");
+hd($g), gd(e_), hd($g);
+function t_(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new wo("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new wo("Cannot send messages after being removed from group");
 }
-var t_ = {
+var n_ = {
 	add: [],
 	update: [],
 	remove: [],
@@ -8682,59 +8682,59 @@ var t_ = {
 	external_init: [],
 	group_context_extensions: []
 };
-function n_(e) {
+function r_(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function r_(e, t, n, r, i, a) {
+async function i_(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new N("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new N("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new N("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new N("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== om(q(i)))))) return new N("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Fd(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new N("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => Ad(z(ep)(t.proposal.psk.preSharedKeyId), z(ep)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new N("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== sm(q(i)))))) return new N("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Id(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new N("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => jd(z(tp)(t.proposal.psk.preSharedKeyId), z(tp)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new N("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new N("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = n_(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = r_(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Yg(s.extensionData, 0);
-		if (t === void 0) return new So("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => a_(t[0], e.leaf.capabilities))) return new N("Not all members support required capabilities");
-		if (!e.add.every((e) => a_(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new N("Commit contains add proposals of member without required capabilities");
+		let t = Xg(s.extensionData, 0);
+		if (t === void 0) return new Co("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => o_(t[0], e.leaf.capabilities))) return new N("Not all members support required capabilities");
+		if (!e.add.every((e) => o_(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new N("Commit contains add proposals of member without required capabilities");
 	}
-	return await i_(o, i);
+	return await a_(o, i);
 }
-async function i_(e, t) {
+async function a_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Zg(e.extensionData, 0);
-		if (n === void 0) return new So("Could not decode external_senders");
+		let n = Qg(e.extensionData, 0);
+		if (n === void 0) return new Co("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new N("Could not validate external credential");
 	}
 }
-function a_(e, t) {
+function o_(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function o_(e, t, n, r, i, a) {
+async function s_(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!am(u)) return new N("Received Ratchet Tree is not structurally sound");
-			let e = po(l.leaf.hpkePublicKey);
+			if (!om(u)) return new N("Received Ratchet Tree is not structurally sound");
+			let e = mo(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new N("hpke keys not unique");
 			o.add(e);
-			let i = po(l.leaf.signaturePublicKey);
+			let i = mo(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new N("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await u_(l.leaf, t, !1, n, r, a.signature) : await s_(l.leaf, om(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await d_(l.leaf, t, !1, n, r, a.signature) : await c_(l.leaf, sm(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (am(u)) return new N("Received Ratchet Tree is not structurally sound");
-			let t = po(l.parent.hpkePublicKey);
+			if (om(u)) return new N("Received Ratchet Tree is not structurally sound");
+			let t = mo(l.parent.hpkePublicKey);
 			if (o.has(t)) return new N("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = mm(Y(n), X(e.length));
+				let n = J(t), r = hm(Y(n), X(e.length));
 				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new N("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
@@ -8749,72 +8749,72 @@ async function o_(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new N("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await Ym(e, a.hash)) return new wo("Unable to verify parent hash");
-	if (!Ad(i, await Um(e, a.hash))) return new N("Unable to verify tree hash");
+	if (!await Xm(e, a.hash)) return new To("Unable to verify parent hash");
+	if (!jd(i, await Wm(e, a.hash))) return new N("Unable to verify tree hash");
 }
-async function s_(e, t, n, r, i) {
-	if (!await Mf(e, n.groupId, t, i)) return new wo("Could not verify leaf node signature");
-	let a = await l_(e, n, r);
+async function c_(e, t, n, r, i) {
+	if (!await Nf(e, n.groupId, t, i)) return new To("Could not verify leaf node signature");
+	let a = await u_(e, n, r);
 	if (a !== void 0) return a;
 }
-function c_(e) {
+function l_(e) {
 	if (e !== void 0) throw e;
 }
-async function l_(e, t, n) {
+async function u_(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new N("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Yg(r.extensionData, 0);
-		if (t === void 0) return new So("Could not decode required_capabilities");
-		if (!a_(t[0], e.capabilities)) return new N("LeafNode does not support required capabilities");
+		let t = Xg(r.extensionData, 0);
+		if (t === void 0) return new Co("Could not decode required_capabilities");
+		if (!o_(t[0], e.capabilities)) return new N("LeafNode does not support required capabilities");
 	}
-	if (!Fd(e.extensions, e.capabilities)) return new N("LeafNode contains extension not listed in capabilities");
+	if (!Id(e.extensions, e.capabilities)) return new N("LeafNode contains extension not listed in capabilities");
 }
-async function u_(e, t, n, r, i, a) {
-	if (!await Nf(e, a)) return new wo("Could not verify leaf node signature");
+async function d_(e, t, n, r, i, a) {
+	if (!await Pf(e, a)) return new To("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new N("Current time not within Lifetime");
 	}
-	let o = await l_(e, t, i);
+	let o = await u_(e, t, i);
 	if (o !== void 0) return o;
 }
-async function d_(e, t, n) {
+async function f_(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new N("LeafNode has credential that is not supported by member of the group");
-		let e = po(o.leaf.hpkePublicKey);
+		let e = mo(o.leaf.hpkePublicKey);
 		if (r.has(e)) return new N("hpke keys not unique");
 		r.add(e);
-		let s = po(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== om(q(a))) return new N("signature keys not unique");
+		let s = mo(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== sm(q(a))) return new N("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = po(o.parent.hpkePublicKey);
+		let e = mo(o.parent.hpkePublicKey);
 		if (r.has(e)) return new N("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function f_(e, t, n, r, i, a, o) {
+async function p_(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new N("Invalid CipherSuite");
 	if (e.version !== t.version) return new N("Invalid mls version");
-	let s = await d_(n, e.leafNode);
+	let s = await f_(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await u_(e.leafNode, t, r, i, a, o);
+	let c = await d_(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await zf(e, o)) return new wo("Invalid keypackage signature");
-	if (Ad(e.initKey, e.leafNode.hpkePublicKey)) return new N("Cannot have identicial init and encryption keys");
+	if (!await Bf(e, o)) return new To("Invalid keypackage signature");
+	if (jd(e.initKey, e.leafNode.hpkePublicKey)) return new N("Cannot have identicial init and encryption keys");
 }
-function p_(e, t) {
+function m_(e, t) {
 	if (t[Y(J(e.removed))] === void 0) return new N("Tried to remove empty leaf node");
 }
-async function m_(e, t, n, r, i, a) {
+async function h_(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[po(r.reference)];
+		let i = e.unappliedProposals[mo(r.reference)];
 		if (i === void 0) throw new N("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
@@ -8824,11 +8824,11 @@ async function m_(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, t_), c = new Uint8Array(a.kdf.size);
+	}, n_), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0 || s.reinit.length > 0) throw new N("Unsupported proposal");
 	{
-		c_(await r_(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = n_(s.group_context_extensions), [l, u] = await b_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await qg(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		l_(await i_(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = r_(s.group_context_extensions), [l, u] = await x_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Jg(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -8844,14 +8844,14 @@ async function m_(e, t, n, r, i, a) {
 		};
 	}
 }
-function h_(e, t) {
+function g_(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[po(n.pskId)];
-		if (e !== void 0 && Ad(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (n.psktype === "external") return t[mo(n.pskId)];
+		if (e !== void 0 && jd(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function g_(e, t, n, r, i, a, o) {
-	let s = await Cg(await wg(e.confirmedTranscriptHash, a, o), {
+async function __(e, t, n, r, i, a, o) {
+	let s = await wg(await Tg(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -8863,34 +8863,34 @@ async function g_(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function __(e, t, n, r, i, a, o, s = Xg) {
-	return (await v_(e, t, n, r, i, a, o, s))[0];
+async function v_(e, t, n, r, i, a, o, s = Zg) {
+	return (await y_(e, t, n, r, i, a, o, s))[0];
 }
-async function v_(e, t, n, r, i, a, o, s = Xg) {
-	let c = await Bf(t, i.hash), l = await Ig(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new So("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await qg(l.psks, r, i, u), p = await Pg(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new So("Could not decode group info");
+async function y_(e, t, n, r, i, a, o, s = Zg) {
+	let c = await Vf(t, i.hash), l = await Lg(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new Co("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await Jg(l.psks, r, i, u), p = await Fg(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new Co("Could not decode group info");
 	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new N("No prior state passed for resumption");
-	if (!Fd(p.groupContext.extensions, t.leafNode.capabilities)) throw new Co("client does not support every extension in the GroupContext");
-	let m = ig(p) ?? a;
-	if (m === void 0) throw new Co("No RatchetTree passed and no ratchet_tree extension");
+	if (!Id(p.groupContext.extensions, t.leafNode.capabilities)) throw new wo("client does not support every extension in the GroupContext");
+	let m = ag(p) ?? a;
+	if (m === void 0) throw new wo("No RatchetTree passed and no ratchet_tree extension");
 	let h = m[Y(J(p.signer))];
 	if (h === void 0) throw new N("Could not find signer leafNode");
 	if (h.nodeType === "parent") throw new N("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new N("Could not validate credential");
-	if (!await og(p, h.leaf.signaturePublicKey, i.signature)) throw new wo("Could not verify groupInfo signature");
+	if (!await sg(p, h.leaf.signaturePublicKey, i.signature)) throw new To("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new N("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	c_(await o_(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let g = Lm(m, t.leafNode);
+	l_(await s_(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let g = Rm(m, t.leafNode);
 	if (g === void 0) throw new N("Could not find own leaf when processing welcome");
 	let _ = {
 		leafIndex: g,
 		privateKeys: { [Y(g)]: n.hpkePrivateKey }
-	}, ee = dh(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : Bg(await Hg(await zg(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await ug(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await sg(p, l.joinerSecret, d, i)) throw new wo("Could not verify confirmation tag");
-	let y = await bg(X(m.length), v, i.kdf);
-	return go(v), go(l.joinerSecret), [{
+	}, ee = fh(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : Vg(await Ug(await Bg(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await dg(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await cg(p, l.joinerSecret, d, i)) throw new To("Could not verify confirmation tag");
+	let y = await xg(X(m.length), v, i.kdf);
+	return _o(v), _o(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: m,
 		privatePath: te,
@@ -8904,7 +8904,7 @@ async function v_(e, t, n, r, i, a, o, s = Xg) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function y_(e, t, n, r, i, a = Xg) {
+async function b_(e, t, n, r, i, a = Zg) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -8915,14 +8915,14 @@ async function y_(e, t, n, r, i, a = Xg) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await Um(o, i.hash),
+		treeHash: await Wm(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	c_(await i_(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await dg(u, i.kdf), f = await Kh(d.confirmationKey, c, i.hash), p = await bg(1, await K(u, "encryption", i.kdf), i.kdf);
-	return go(u), {
+	l_(await a_(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await fg(u, i.kdf), f = await qh(d.confirmationKey, c, i.hash), p = await xg(1, await K(u, "encryption", i.kdf), i.kdf);
+	return _o(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -8936,52 +8936,52 @@ async function y_(e, t, n, r, i, a = Xg) {
 		clientConfig: a
 	};
 }
-async function b_(e, t, n, r, i, a, o) {
+async function x_(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new P("No sender index found for update proposal");
-		return c_(await s_(a.update.leafNode, r, n, i, o)), c_(await d_(e, a.update.leafNode, r)), Om(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (c_(p_(n.remove, e)), km(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		c_(await f_(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Dm(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [om(d), s.add.keyPackage]]];
+		return l_(await c_(a.update.leafNode, r, n, i, o)), l_(await f_(e, a.update.leafNode, r)), km(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (l_(m_(n.remove, e)), Am(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		l_(await p_(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Om(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [sm(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function x_(e, t, n, r) {
-	let i = await $h(t, r);
+async function S_(e, t, n, r) {
+	let i = await eg(t, r);
 	return {
 		...e,
-		unappliedProposals: Gg(i, e.unappliedProposals, n, Eh(t.content.sender))
+		unappliedProposals: Kg(i, e.unappliedProposals, n, Dh(t.content.sender))
 	};
 }
-function S_(e) {
-	let t = Jg(e.historicalReceiverData, e.groupContext.epoch, {
+function C_(e) {
+	let t = Yg(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? C_(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? w_(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function C_(e, t) {
+function w_(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...yg(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...bg(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var w_ = (e) => {
+var T_ = (e) => {
 	switch (e.senderType) {
 		case "member": return H(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return $u;
+		case "new_member_commit": return ed;
 	}
 };
-function T_(e) {
+function E_(e) {
 	switch (e) {
 		case "member": return L(U, (t) => ({
 			senderType: e,
@@ -8989,27 +8989,27 @@ function T_(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Xu({ senderType: e });
+		case "new_member_commit": return Zu({ senderType: e });
 	}
 }
-var E_ = V([
-	Ih,
-	Vh,
-	w_
+var D_ = V([
+	Lh,
+	Hh,
+	T_
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), D_ = qu(Lh, (e) => R([Uh(e.contentType), T_(e.sender.senderType)], (t, n) => ({
+]), O_ = Ju(Rh, (e) => R([Wh(e.contentType), E_(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function O_(e, t, n) {
+function k_(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return Rm(e, J(n.sender.leafIndex));
+		case "member": return zm(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = k_(t.extensions, n.sender.senderIndex);
+			let e = A_(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new N("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -9023,20 +9023,20 @@ function O_(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function k_(e, t) {
+function A_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Zg(n.extensionData, 0);
-		if (e === void 0) throw new So("Could not decode ExternalSender");
+		let e = Qg(n.extensionData, 0);
+		if (e === void 0) throw new Co("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function A_(e, t, n, r) {
-	if (n.content.contentType === "application") throw new Co("Can't make an application message public");
+async function j_(e, t, n, r) {
+	if (n.content.contentType === "application") throw new wo("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Zh(e, {
-			contentTbs: Fh(n.content, "mls_public_message", t),
+		let i = await Qh(e, {
+			contentTbs: Ih(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -9052,13 +9052,13 @@ async function A_(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function j_(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new Co("Can't make an application message public");
-	if (r.senderType === "member" && !await Qh(e, {
-		contentTbs: Fh(r.content, "mls_public_message", t),
+async function M_(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new wo("Can't make an application message public");
+	if (r.senderType === "member" && !await $h(e, {
+		contentTbs: Ih(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new wo("Could not verify membership");
-	if (!await Wh(a === void 0 ? O_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new wo("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new To("Could not verify membership");
+	if (!await Gh(a === void 0 ? k_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new To("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -9066,15 +9066,15 @@ async function j_(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-var M_ = () => {
+var N_ = () => {
 	throw Error("mls: PrivateMessage is not supported");
 };
-async function N_(e, t) {
-	let { state: n, pskIndex: r = h_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	e_(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = P_(n, o), f = await m_(n, d, J(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new Co("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await ah(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function P_(e, t) {
+	let { state: n, pskIndex: r = g_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	t_(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = F_(n, o), f = await h_(n, d, J(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new wo("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await oh(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -9082,23 +9082,23 @@ async function N_(e, t) {
 	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
 		extensions: te
-	}, v = Bg(ee === void 0 ? n.privatePath : Vg(n.privatePath, await i.hpke.exportPrivateKey(ee)), await Hg(Lg(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Rg(h, q(y.nodeIndex), y.secret, i.kdf), { signature: x, framedContent: S } = await Jh(n.groupContext, u, {
+	}, v = Vg(ee === void 0 ? n.privatePath : Hg(n.privatePath, await i.hpke.exportPrivateKey(ee)), await Ug(Rg(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await zg(h, q(y.nodeIndex), y.secret, i.kdf), { signature: x, framedContent: S } = await Yh(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), C = await g_(ne, u, S, x, await Um(h, i.hash), n.confirmationTag, i.hash), w = await fg(n.keySchedule.initSecret, b, C, f.pskSecret, i.kdf), re = await Kh(w.keySchedule.confirmationKey, C.confirmedTranscriptHash, i.hash), [ie, T, E] = await z_(a, n, c, S, {
+	}, c, n.signaturePrivateKey, i.signature), C = await __(ne, u, S, x, await Wm(h, i.hash), n.confirmationTag, i.hash), w = await pg(n.keySchedule.initSecret, b, C, f.pskSecret, i.kdf), re = await qh(w.keySchedule.confirmationKey, C.confirmedTranscriptHash, i.hash), [ie, T, E] = await B_(a, n, c, S, {
 		contentType: S.contentType,
 		signature: x,
 		confirmationTag: re
-	}, i), ae = await F_(s, C, re, n, h, i, w, f, _, l), oe = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), ae = await I_(s, C, re, n, h, i, w, f, _, l), oe = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [se, ce] = S_(n), le = {
+	}, [se, ce] = C_(n), le = {
 		groupContext: C,
 		ratchetTree: h,
-		secretTree: await bg(X(h.length), w.encryptionSecret, i.kdf),
+		secretTree: await xg(X(h.length), w.encryptionSecret, i.kdf),
 		keySchedule: w.keySchedule,
 		privatePath: v,
 		unappliedProposals: {},
@@ -9108,7 +9108,7 @@ async function N_(e, t) {
 		groupActiveState: oe,
 		clientConfig: n.clientConfig
 	};
-	return go(b), go(w.encryptionSecret), go(w.joinerSecret), {
+	return _o(b), _o(w.encryptionSecret), _o(w.joinerSecret), {
 		newState: le,
 		welcome: ae,
 		commit: ie,
@@ -9119,54 +9119,54 @@ async function N_(e, t) {
 		]
 	};
 }
-function P_(e, t) {
+function F_(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: mo(e)
+		reference: ho(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function F_(e, t, n, r, i, a, o, s, c, l) {
-	let u = await Ng(e ? await R_(t, n, r, i, l, a) : await L_(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => I_(i, e, r, c, a, t, u, o, s))) : [];
+async function I_(e, t, n, r, i, a, o, s, c, l) {
+	let u = await Pg(e ? await z_(t, n, r, i, l, a) : await R_(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => L_(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function I_(e, t, n, r, i, a, o, s, c) {
-	let l = dh(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Fg(await i.hpke.importPublicKey(a.initKey), o, {
+async function L_(e, t, n, r, i, a, o, s, c) {
+	let l = fh(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Ig(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Bf(a, i.hash),
+		newMember: await Vf(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function L_(e, t, n, r, i) {
-	return ag({
+async function R_(e, t, n, r, i) {
+	return og({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function R_(e, t, n, r, i, a) {
-	let o = z(Cm)(r);
-	return await L_(e, t, n, [...i, {
+async function z_(e, t, n, r, i, a) {
+	let o = z(wm)(r);
+	return await R_(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function z_(e, t, n, r, i, a) {
+async function B_(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -9176,13 +9176,13 @@ async function z_(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await A_(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await j_(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await M_(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await N_(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -9197,26 +9197,26 @@ async function z_(e, t, n, r, i, a) {
 		];
 	}
 }
-async function B_(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = fh(e, J(t.leafIndex), n, i);
-	for (let [e, n] of V_(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function V_(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = ph(e, J(t.leafIndex), n, i);
+	for (let [e, n] of H_(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await qp(i, "UpdatePathNode", z(Jp)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await Jp(i, "UpdatePathNode", z(Yp)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new P("No overlap between provided private keys and update path");
 }
-function V_(e, t) {
+function H_(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var H_ = V([
+var U_ = V([
 	H,
-	od,
-	gh,
+	sd,
+	_h,
 	H,
 	H,
 	H
@@ -9227,10 +9227,10 @@ var H_ = V([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), U_ = R([
+]), W_ = R([
 	U,
-	sd,
-	_h,
+	cd,
+	vh,
 	U,
 	U,
 	U
@@ -9241,51 +9241,51 @@ var H_ = V([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), W_ = V([yh, E_], (e) => [e.wireformat, e.publicMessage]), G_ = V([yh, kg], (e) => [e.wireformat, e.welcome]), K_ = V([yh, H_], (e) => [e.wireformat, e.privateMessage]), q_ = V([yh, ng], (e) => [e.wireformat, e.groupInfo]), J_ = V([yh, If], (e) => [e.wireformat, e.keyPackage]), Y_ = (e) => {
+})), G_ = V([bh, D_], (e) => [e.wireformat, e.publicMessage]), K_ = V([bh, Ag], (e) => [e.wireformat, e.welcome]), q_ = V([bh, U_], (e) => [e.wireformat, e.privateMessage]), J_ = V([bh, rg], (e) => [e.wireformat, e.groupInfo]), Y_ = V([bh, Lf], (e) => [e.wireformat, e.keyPackage]), X_ = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return W_(e);
-		case "mls_welcome": return G_(e);
-		case "mls_private_message": return K_(e);
-		case "mls_group_info": return q_(e);
-		case "mls_key_package": return J_(e);
+		case "mls_public_message": return G_(e);
+		case "mls_welcome": return K_(e);
+		case "mls_private_message": return q_(e);
+		case "mls_group_info": return J_(e);
+		case "mls_key_package": return Y_(e);
 	}
-}, X_ = qu(bh, (e) => {
+}, Z_ = Ju(xh, (e) => {
 	switch (e) {
-		case "mls_public_message": return L(D_, (t) => ({
+		case "mls_public_message": return L(O_, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return L(Ag, (t) => ({
+		case "mls_welcome": return L(jg, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return L(U_, (t) => ({
+		case "mls_private_message": return L(W_, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return L(rg, (t) => ({
+		case "mls_group_info": return L(ig, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return L(Lf, (t) => ({
+		case "mls_key_package": return L(Rf, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Z_ = z(V([Vd, Y_], (e) => [e.version, e])), Q_ = R([Hd, X_], (e, t) => ({
+}), Q_ = z(V([Hd, X_], (e) => [e.version, e])), $_ = R([Ud, Z_], (e, t) => ({
 	...t,
 	version: e
-})), $_ = () => "accept";
+})), ev = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function ev(e, t, n, r, i = $_) {
+async function tv(e, t, n, r, i = ev) {
 	if (t.content.epoch < e.groupContext.epoch) throw new N("Cannot process message, epoch too old");
-	let a = await j_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await M_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Eh(a.content.sender)
+				senderLeafIndex: Dh(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -9293,16 +9293,16 @@ async function ev(e, t, n, r, i = $_) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await x_(e, a, a.content.proposal, r.hash),
+			newState: await S_(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return tv(e, a, "mls_public_message", n, i, r);
+	return nv(e, a, "mls_public_message", n, i, r);
 }
-async function tv(e, t, n, r, i, a) {
+async function nv(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new N("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await m_(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await h_(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -9315,7 +9315,7 @@ async function tv(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new N("Cannot verify commit leaf node because no commiter leaf index found");
-		c_(await s_(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), c_(await d_(s.tree, t.content.commit.path.leafNode, n));
+		l_(await c_(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), l_(await f_(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new N("Update path is required");
 	if (s.selfRemoved) return {
@@ -9331,15 +9331,15 @@ async function tv(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await nv(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Tm(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Um(f, a.hash);
+	} : e.groupContext, [u, d, f] = await rv(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Em(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Wm(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new N("Received content as commit, but not auth");
-	let m = await g_(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await fg(h, d, m, s.pskSecret, a.kdf);
-	if (!await qh(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new wo("Could not verify confirmation tag");
-	let _ = await bg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
+	let m = await __(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await pg(h, d, m, s.pskSecret, a.kdf);
+	if (!await Jh(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new To("Could not verify confirmation tag");
+	let _ = await xg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: ee
-	}, [ne, v] = S_(e);
-	go(d), go(g.joinerSecret), go(g.encryptionSecret);
+	}, [ne, v] = C_(e);
+	_o(d), _o(g.joinerSecret), _o(g.encryptionSecret);
 	let y = [...v, h];
 	return {
 		newState: {
@@ -9358,16 +9358,16 @@ async function tv(e, t, n, r, i, a) {
 		consumed: y
 	};
 }
-async function nv(e, t, n, r, i, a, o, s) {
+async function rv(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await uh(n, J(t.leafIndex), e, r.hash), [c, l] = await rv(s, i, J(t.leafIndex), {
+		let s = await dh(n, J(t.leafIndex), e, r.hash), [c, l] = await iv(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await Um(s, r.hash),
+			treeHash: await Wm(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -9377,9 +9377,9 @@ async function nv(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Dm(n, e.leafNode), c = om(s), l = await uh(t, c, e, r.hash, !0), [u, d] = await rv(l, i, c, {
+		let [t, s] = Om(n, e.leafNode), c = sm(s), l = await dh(t, c, e, r.hash, !0), [u, d] = await iv(l, i, c, {
 			...a,
-			treeHash: await Um(l, r.hash),
+			treeHash: await Wm(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -9389,37 +9389,37 @@ async function nv(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function rv(e, t, n, r, i, a, o) {
-	let s = await B_(e, t.privatePath, n, r, i, a, o), c = await zg(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Bg(t.privatePath, await Hg(c, t.privatePath.leafIndex, o)), u = c[lm(X(e.length))];
+async function iv(e, t, n, r, i, a, o) {
+	let s = await V_(e, t.privatePath, n, r, i, a, o), c = await Bg(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Vg(t.privatePath, await Ug(c, t.privatePath.leafIndex, o)), u = c[um(X(e.length))];
 	if (u === void 0) throw new P("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
-var iv = (e) => new Uint8Array(Z_(e));
-function av(e, t) {
-	let [n, r] = Q_(e, 0) ?? [];
+var av = (e) => new Uint8Array(Q_(e));
+function ov(e, t) {
+	let [n, r] = $_(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function ov({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function sv({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-function sv(e) {
-	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(sv);
+function cv(e) {
+	e instanceof Uint8Array ? e.fill(0) : typeof e == "object" && e && Object.values(e).forEach(cv);
 }
-var cv = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
-async function lv(e, t, n, r = null) {
+var lv = (e) => (e?.nodeType === "leaf" ? e.leaf : e?.parent)?.hpkePublicKey;
+async function uv(e, t, n, r = null) {
 	let i = Object.entries(e.privatePath.privateKeys), a = Object.fromEntries(i.filter(([t]) => e.ratchetTree[Number(t)]).map(([e, t]) => [e, t.slice()])), o = i.filter(([, e]) => !n.includes(e));
 	try {
 		for (let [t, n] of o) {
-			let r = cv(e.ratchetTree[Number(t)]);
-			if (r && !S(await zo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
+			let r = lv(e.ratchetTree[Number(t)]);
+			if (r && !S(await Bo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
 		}
-		return new uv({
+		return new dv({
 			...e,
 			privatePath: {
 				...e.privatePath,
@@ -9428,16 +9428,16 @@ async function lv(e, t, n, r = null) {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, t, r);
 	} catch (t) {
-		throw sv([
+		throw cv([
 			e.keySchedule,
 			e.secretTree,
 			a
 		]), t;
 	} finally {
-		sv(o);
+		cv(o);
 	}
 }
-var uv = class {
+var dv = class {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -9449,14 +9449,14 @@ var uv = class {
 	constructor(e, t, n) {
 		this.state = e, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...ov(e.leaf)
+			...sv(e.leaf)
 		}] : []);
 		let r = e.ratchetTree.flatMap((e) => e ? [re((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await lg(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await ug(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	sign(e) {
 		return this.suite.signature.sign(this.state.signaturePrivateKey, e);
@@ -9467,8 +9467,8 @@ var uv = class {
 			remove: { removed: e }
 		})), ...t.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: av(e, "mls_key_package").keyPackage }
-		}))], { commit: r, welcome: i, newState: a } = await N_({
+			add: { keyPackage: ov(e, "mls_key_package").keyPackage }
+		}))], { commit: r, welcome: i, newState: a } = await P_({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -9477,28 +9477,28 @@ var uv = class {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: iv(r),
-			welcome: i ? iv({
+			commit: av(r),
+			welcome: i ? av({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: i
 			}) : null,
-			next: await lv(a, this.suite, this.privateKeys)
+			next: await uv(a, this.suite, this.privateKeys)
 		};
 	}
 	async process(e) {
-		let { publicMessage: t } = av(e, "mls_public_message"), { content: n } = t;
+		let { publicMessage: t } = ov(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(n.epoch) !== this.epoch || !S(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: r } = await ev(this.state, t, Kg, this.suite);
+		let { newState: r } = await tv(this.state, t, qg, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let { leafIndex: i } = n.sender, a = await lv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
+		let { leafIndex: i } = n.sender, a = await uv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
 		if (!o || !s || !S(o.credential, s.credential) || !S(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
-		sv([
+		cv([
 			this.state.keySchedule,
 			this.state.secretTree,
 			this.privateKeys
@@ -9508,59 +9508,59 @@ var uv = class {
 		return Object.values(this.state.privatePath.privateKeys);
 	}
 };
-async function dv(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await zf(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function fv(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Bf(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), ov(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), sv(e.leafNode);
 }
-async function fv(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await Vf({
+async function pv(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await Hf({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [Oo],
+		ciphersuites: [ko],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, sf, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
+	}, cf, [], t, e), a = [i.initPrivateKey, i.hpkePrivateKey];
 	return {
-		keyPackage: iv({
+		keyPackage: av({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => lv(await y_(t, r, i, [], e), e, a),
-		join: async (t) => lv(await __(av(t, "mls_welcome").welcome, r, i, Kg, e), e, a),
-		erase: () => sv(a),
-		renew: () => fv(e, t, n)
+		createGroup: async (t) => uv(await b_(t, r, i, [], e), e, a),
+		join: async (t) => uv(await v_(ov(t, "mls_welcome").welcome, r, i, qg, e), e, a),
+		erase: () => cv(a),
+		renew: () => pv(e, t, n)
 	};
 }
-async function pv() {
-	let e = await Ro();
+async function mv() {
+	let e = await zo();
 	return {
-		newApplicant: async (t) => fv(e, await e.signature.keygen(), t),
-		inspect: async (t) => dv(av(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => pv(e, await e.signature.keygen(), t),
+		inspect: async (t) => fv(ov(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/lib/e2ee/support.ts
-var mv;
-function hv() {
-	return mv ??= gv().catch((e) => (D("e2ee unsupported", String(e)), mv = void 0, null)), mv;
+var hv;
+function gv() {
+	return hv ??= _v().catch((e) => (D("e2ee unsupported", String(e)), hv = void 0, null)), hv;
 }
-async function gv() {
+async function _v() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await pv();
+		let e = await mv();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), Uu()]);
+	})(), Wu()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: Hu
+		createFrames: Uu
 	};
 }
 // src/lib/e2ee/withholding.ts
-function _v(e, t) {
+function vv(e, t) {
 	let n = !1, r, i = () => {
 		let a = e.get().consent.pending.length > 0;
 		a !== n && (n = a, t("withhold", { withheld: a }).catch((e) => {
@@ -9573,18 +9573,18 @@ function _v(e, t) {
 	};
 }
 // src/lib/filekey.ts
-var vv = (e) => `recording file key ${e}`, yv = [lu, "sotto.keepalive"], bv;
-function xv(e) {
-	let t = bv;
-	if (!(t?.socket.url !== e || t.socket.readyState > WebSocket.OPEN)) return bv = void 0, t;
+var yv = (e) => `recording file key ${e}`, bv = [uu, "sotto.keepalive"], xv;
+function Sv(e) {
+	let t = xv;
+	if (!(t?.socket.url !== e || t.socket.readyState > WebSocket.OPEN)) return xv = void 0, t;
 }
 // src/lib/meeting/keepalive.ts
-var Sv = 200, Cv = 6, wv = 2e4, Tv = [
+var Cv = 200, wv = 6, Tv = 2e4, Ev = [
 	150,
 	300,
 	1500,
 	3500
-], Ev = 6e3, Dv = class {
+], Dv = 6e3, Ov = class {
 	seen = !1;
 	intervalMs = 0;
 	hooks;
@@ -9600,14 +9600,14 @@ var Sv = 200, Cv = 6, wv = 2e4, Tv = [
 		this.openMs = Math.min(Math.max(0, e), this.openMs);
 	}
 	getOpenTimeout(e) {
-		return Math.min((Tv[e] ?? Infinity) + 2 * this.openMs, Ev);
+		return Math.min((Ev[e] ?? Infinity) + 2 * this.openMs, Dv);
 	}
 	restart(e) {
-		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > wv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > Tv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
 				D("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
-			}, Sv * 2 ** this.doublings - Sv / 2 + e);
-		}, this.intervalMs + Sv / 2));
+			}, Cv * 2 ** this.doublings - Cv / 2 + e);
+		}, this.intervalMs + Cv / 2));
 	}
 	expectFrame(e) {
 		this.intervalMs > 0 || this.spare || (this.stop(), this.timer = setTimeout(() => this.openSpare(0), e));
@@ -9616,7 +9616,7 @@ var Sv = 200, Cv = 6, wv = 2e4, Tv = [
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
 	}
 	adjustTolerance(e) {
-		this.doublings = Math.min(this.doublings + e, Cv), this.changedAt = Date.now();
+		this.doublings = Math.min(this.doublings + e, wv), this.changedAt = Date.now();
 	}
 	openSpare(e) {
 		this.stop();
@@ -9625,36 +9625,36 @@ var Sv = 200, Cv = 6, wv = 2e4, Tv = [
 			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
 		});
 	}
-}, Ov = /* @__PURE__ */ new Map([
-	[du.takenOver, "replaced"],
-	[du.violation, "refused"],
-	[du.removed, "removed"],
-	[du.expired, "expired"],
-	[du.goingAway, "expired"]
-]), kv = 6e3, Av = 15e3, jv = 10, Mv = 3, Nv = [1500, 3500], Pv = 3e3, Fv = 200, Iv = 2e3, Lv = 2e3, Rv = 1e3, zv = [0, 100], Bv = 5e3, Vv = 64, Hv = [
+}, kv = /* @__PURE__ */ new Map([
+	[fu.takenOver, "replaced"],
+	[fu.violation, "refused"],
+	[fu.removed, "removed"],
+	[fu.expired, "expired"],
+	[fu.goingAway, "expired"]
+]), Av = 6e3, jv = 15e3, Mv = 10, Nv = 3, Pv = [1500, 3500], Fv = 3e3, Iv = 200, Lv = 2e3, Rv = 2e3, zv = 1e3, Bv = [0, 100], Vv = 5e3, Hv = 64, Uv = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], Uv = /* @__PURE__ */ new Set([
+], Wv = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), Wv = [1012, du.moved];
-function Gv(e, t) {
-	let n = Hv[Math.min(e, Hv.length - 1)] ?? 0;
+]), Gv = [1012, fu.moved];
+function Kv(e, t) {
+	let n = Uv[Math.min(e, Uv.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function Kv(e, t) {
-	let n = zv[e];
-	return n === void 0 ? Gv(e - zv.length, t) : Math.round(n * (.5 + t()));
+function qv(e, t) {
+	let n = Bv[e];
+	return n === void 0 ? Kv(e - Bv.length, t) : Math.round(n * (.5 + t()));
 }
-function qv(e) {
-	return e.retryAfterMs > 0 || Uv.has(e.code);
+function Jv(e) {
+	return e.retryAfterMs > 0 || Wv.has(e.code);
 }
-var Jv = class {
+var Yv = class {
 	url;
 	handler;
 	random;
@@ -9679,14 +9679,14 @@ var Jv = class {
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
-	keepalive = new Dv({
-		open: () => new WebSocket(this.url, yv),
+	keepalive = new Ov({
+		open: () => new WebSocket(this.url, bv),
 		replace: (e) => this.dropped(0, e)
 	});
 	constructor(e, t, n = Math.random) {
 		this.url = e, this.handler = t, this.random = n;
 	}
-	join(e, t = kv) {
+	join(e, t = Av) {
 		return new Promise((n, r) => {
 			this.state = "joining";
 			let i = (e) => {
@@ -9711,7 +9711,7 @@ var Jv = class {
 			};
 			this.pending.set(a, o), this.connect(t, {
 				opened: () => this.send(a, o),
-				failed: (e) => i(new l("network", "", Wv.includes(e) ? 100 : 0))
+				failed: (e) => i(new l("network", "", Gv.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -9721,7 +9721,7 @@ var Jv = class {
 				r(new l("session_gone"));
 				return;
 			}
-			if (this.pending.size >= Vv) {
+			if (this.pending.size >= Hv) {
 				r(new l("rate_limited"));
 				return;
 			}
@@ -9740,14 +9740,14 @@ var Jv = class {
 		if (this.awaitingTurn) return this.hurry();
 		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe();
 	}
-	probe(e = Pv) {
+	probe(e = Fv) {
 		this.ping(Math.min(this.extendTimeout(e) * 2 ** this.failedProbes, this.heartbeatMs));
 	}
 	checkPath() {
-		this.state === "open" && (this.probe(), this.keepalive.expectFrame(Fv + 2 * this.roundTripMs));
+		this.state === "open" && (this.probe(), this.keepalive.expectFrame(Iv + 2 * this.roundTripMs));
 	}
 	extendTimeout(e) {
-		return Math.max(e, Math.min(jv * this.roundTripMs, Av));
+		return Math.max(e, Math.min(Mv * this.roundTripMs, jv));
 	}
 	get heartbeatMs() {
 		return this.seat?.heartbeatMs || 1e4;
@@ -9769,9 +9769,9 @@ var Jv = class {
 	}
 	connect(e, t, n) {
 		n || this.detach(1e3);
-		let r = this.state === "joining" ? xv(this.url) : void 0, i;
+		let r = this.state === "joining" ? Sv(this.url) : void 0, i;
 		try {
-			i = n ?? r?.socket ?? new WebSocket(this.url, yv);
+			i = n ?? r?.socket ?? new WebSocket(this.url, bv);
 		} catch {
 			t.failed(0);
 			return;
@@ -9784,23 +9784,23 @@ var Jv = class {
 				this.timeouts++, a("timeout", 0);
 			}, e);
 		}, s = () => {
-			o(this.state === "joining" ? Av : this.extendTimeout(kv)), t.opened(i);
+			o(this.state === "joining" ? jv : this.extendTimeout(Av)), t.opened(i);
 		};
 		if (i.onmessage = (e) => {
 			let t = this.receive(String(e.data));
-			t === "" ? this.socket === i && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Bv) * this.random()) : a(t, 0);
+			t === "" ? this.socket === i && this.state === "open" && this.keepalive.restart(Math.min(this.spreadMs, Vv) * this.random()) : a(t, 0);
 		}, i.onclose = (e) => a("closed", e.code), n) return s();
 		let c = (e) => {
-			this.keepalive.addOpenTime(e), this.roundTripMs = e / Mv, s();
+			this.keepalive.addOpenTime(e), this.roundTripMs = e / Nv, s();
 		};
 		if (r && i.readyState === WebSocket.OPEN) return c(r.openMs);
 		let l = r?.startedAt ?? Date.now();
 		i.onopen = () => c(Date.now() - l), o(e);
 	}
 	getResumeOpenTimeout() {
-		if (!this.keepalive.seen) return this.extendTimeout(Nv[this.timeouts] ?? kv);
+		if (!this.keepalive.seen) return this.extendTimeout(Pv[this.timeouts] ?? Av);
 		let e = this.keepalive.getOpenTimeout(this.timeouts);
-		return this.timeouts < zv.length ? e : this.extendTimeout(e);
+		return this.timeouts < Bv.length ? e : this.extendTimeout(e);
 	}
 	closeReplaced() {
 		this.replaced?.close(1e3), this.replaced = null;
@@ -9818,11 +9818,11 @@ var Jv = class {
 	}
 	dropped(e, t) {
 		this.detach(1e3, !!t);
-		let n = Ov.get(e);
+		let n = kv.get(e);
 		if (n) return this.end(n);
-		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Rv && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
+		if (this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > zv && (this.attempt = 0), t) return this.handler.status("resuming"), this.resume(t);
 		if (this.awaitingTurn = !0, this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
-		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Bv) * (1 + 7 * this.random()) / 8);
+		this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, Vv) * (1 + 7 * this.random()) / 8);
 	}
 	hurry() {
 		this.awaitingTurn && this.state === "resuming" && (this.awaitingTurn = !1, this.handler.status("resuming"), this.retryLater());
@@ -9830,7 +9830,7 @@ var Jv = class {
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, Kv(this.attempt++, this.random));
+		let n = Math.max(e, qv(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -9847,7 +9847,7 @@ var Jv = class {
 						this.handler.status("open"), this.handler.resumed?.(e);
 					},
 					reject: (e) => {
-						D("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, zv.length)), qv(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						D("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, Bv.length)), Jv(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9859,7 +9859,7 @@ var Jv = class {
 				}));
 			},
 			failed: (e) => {
-				let t = Ov.get(e);
+				let t = kv.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		}, e);
@@ -9898,8 +9898,8 @@ var Jv = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Lv), this.watchRequests();
-		}, Iv));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(Rv), this.watchRequests();
+		}, Lv));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -9927,7 +9927,7 @@ var Jv = class {
 		};
 		a();
 	}
-}, Yv = 1e4, Xv = 4e3, Zv = 100, Qv = class {
+}, Xv = 1e4, Zv = 4e3, Qv = 100, $v = class {
 	url;
 	name;
 	hooks;
@@ -9969,7 +9969,7 @@ var Jv = class {
 			return this.again(u(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, lu);
+		let t = new WebSocket(this.url, uu);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -9980,7 +9980,7 @@ var Jv = class {
 				resumeToken: this.resumeToken,
 				e2ee: this.hooks.e2ee
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new l("network")), this.openTimer = setTimeout(() => this.again(new l("network")), Math.min(Xv * 2 ** this.tries, Av)), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new l("network")), this.openTimer = setTimeout(() => this.again(new l("network")), Math.min(Zv * 2 ** this.tries, jv)), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -9989,7 +9989,7 @@ var Jv = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Yv);
+		}, Xv);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new l(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -9998,8 +9998,8 @@ var Jv = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!qv(e) || this.tries >= Zv) return this.end(e);
-			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Kv(this.tries++, Math.random)));
+			if (!Jv(e) || this.tries >= Qv) return this.end(e);
+			this.hooks.disconnected(), this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, qv(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -10010,7 +10010,7 @@ var Jv = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, $v = 250, ey = 750, ty = 3, ny = class {
+}, ey = 250, ty = 750, ny = 3, ry = class {
 	flow = 0;
 	arrivedAt = -Infinity;
 	stopped = !1;
@@ -10018,25 +10018,25 @@ var Jv = class {
 		return this.stopped;
 	}
 	update(e, t) {
-		let n = t - this.arrivedAt >= ey;
-		return e ? (this.flow = n ? 1 : this.flow + 1, this.arrivedAt = t, this.stopped = !1, !1) : !n || this.flow < ty ? !1 : (this.flow = 0, this.stopped = !0);
+		let n = t - this.arrivedAt >= ty;
+		return e ? (this.flow = n ? 1 : this.flow + 1, this.arrivedAt = t, this.stopped = !1, !1) : !n || this.flow < ny ? !1 : (this.flow = 0, this.stopped = !0);
 	}
 	async watch(e, t) {
 		let [n, r] = ["", 0];
 		for (; e.signalingState !== "closed";) {
 			let i = [n, r];
-			n = e.getReceivers().flatMap((e) => e.getSynchronizationSources?.()[0]?.rtpTimestamp ?? []).join(), r = n === i[0] ? await ry(e) : NaN, this.update(n !== i[0] || r > i[1], performance.now()) && t(), await new Promise((e) => setTimeout(e, $v));
+			n = e.getReceivers().flatMap((e) => e.getSynchronizationSources?.()[0]?.rtpTimestamp ?? []).join(), r = n === i[0] ? await iy(e) : NaN, this.update(n !== i[0] || r > i[1], performance.now()) && t(), await new Promise((e) => setTimeout(e, ey));
 		}
 	}
 };
-async function ry(e) {
+async function iy(e) {
 	let t = 0;
 	return (await e.getStats().catch(() => void 0))?.forEach((e) => {
 		e.type === "candidate-pair" && (t += (e.bytesReceived ?? 0) + (e.responsesReceived ?? 0));
 	}), t;
 }
 // src/lib/serveraddress.ts
-var iy = 1e3, ay = class {
+var ay = 1e3, oy = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -10065,7 +10065,7 @@ var iy = 1e3, ay = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, iy));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, ay));
 		}
 	}
 	update(e) {
@@ -10073,30 +10073,30 @@ var iy = 1e3, ay = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (D("server address changed", this.current), this.moved());
 	}
-}, oy = 2e3, sy = 1e5, cy = .3, ly = 3, uy = 30, dy = 150, fy = 1e4, py = class {
+}, sy = 2e3, cy = 1e5, ly = .3, uy = 3, dy = 30, fy = 150, py = 1e4, my = class {
 	congested = 0;
-	hold = uy;
+	hold = dy;
 	remaining = 0;
 	get maxBitrate() {
-		return this.remaining > 0 ? fy : void 0;
+		return this.remaining > 0 ? py : void 0;
 	}
 	update({ availableOutgoingBitrate: e = Infinity, currentRoundTripTime: t = 0 }) {
-		this.remaining > 0 ? this.remaining = e > 2 * sy ? 0 : this.remaining - 1 : (this.congested = e < sy && t > cy ? this.congested + 1 : 0, this.congested < ly || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, dy)));
+		this.remaining > 0 ? this.remaining = e > 2 * cy ? 0 : this.remaining - 1 : (this.congested = e < cy && t > ly ? this.congested + 1 : 0, this.congested < uy || (this.congested = 0, this.remaining = this.hold, this.hold = Math.min(2 * this.hold, fy)));
 	}
 	async watch(e, t, n) {
 		for (; e.signalingState !== "closed";) {
 			let e = this.maxBitrate, r = [...(await t()?.getStats().catch(() => void 0))?.values() ?? []].find((e) => e.availableOutgoingBitrate !== void 0);
-			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, oy));
+			this.update(r ?? {}), this.maxBitrate !== e && n(), await new Promise((e) => setTimeout(e, sy));
 		}
 	}
-}, my = 2e3, hy = class {
+}, hy = 2e3, gy = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
 	sections = /* @__PURE__ */ new Map();
 	wanted = /* @__PURE__ */ new Map();
 	serverAddress;
-	audioLimit = new py();
+	audioLimit = new my();
 	reducedCamera;
 	chain = Promise.resolve();
 	end = () => {};
@@ -10108,8 +10108,8 @@ var iy = 1e3, ay = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && Vu
-		}), this.serverAddress = new ay(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.watchCamera(), this.pc.oniceconnectionstatechange = () => {
+			...t.frames && Hu
+		}), this.serverAddress = new oy(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.watchCamera(), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), D("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			D("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -10183,7 +10183,7 @@ var iy = 1e3, ay = class {
 	async watchCamera() {
 		for (; this.pc.signalingState !== "closed";) {
 			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && st(r.values(), t);
-			i?.height !== this.reducedCamera?.height && (this.reducedCamera = i, this.after(() => this.tune("camera"))), await new Promise((e) => setTimeout(e, my));
+			i?.height !== this.reducedCamera?.height && (this.reducedCamera = i, this.after(() => this.tune("camera"))), await new Promise((e) => setTimeout(e, hy));
 		}
 	}
 	async tune(e) {
@@ -10209,7 +10209,7 @@ var iy = 1e3, ay = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, gy = 12e3, _y = 5e3, vy = 6, yy = class {
+}, _y = 12e3, vy = 5e3, yy = 6, by = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -10223,7 +10223,7 @@ var iy = 1e3, ay = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(gy);
+				this.wasConnected || this.later(_y);
 				break;
 			case "connected":
 			case "completed":
@@ -10247,15 +10247,15 @@ var iy = 1e3, ay = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, D("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(_y);
+			this.asking = !1, this.connected || this.later(vy);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > vy ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > yy ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, by = 1e3, xy = class {
+}, xy = 1e3, Sy = class {
 	signaling;
 	views;
 	select;
@@ -10304,14 +10304,14 @@ var iy = 1e3, ay = class {
 			standing: {}
 		}).then(async () => {
 			let e = this.select(), t = e?.present.filter((t) => !e.wanted.includes(t)) ?? [];
-			for (let e of Sy(t)) await this.signaling.request("unsubscribe", { tracks: e });
+			for (let e of Cy(t)) await this.signaling.request("unsubscribe", { tracks: e });
 		}).catch((e) => {
 			this.standing ??= Symbol(), this.retryAfter(e);
 		});
 	}
 	requestTracks(e) {
 		for (let t of this.requested) e.has(t) || this.requested.delete(t);
-		for (let t of Sy([...e].filter((e) => !this.requested.has(e)))) {
+		for (let t of Cy([...e].filter((e) => !this.requested.has(e)))) {
 			for (let e of t) this.requested.add(e);
 			this.signaling.request("subscribe", { tracks: t }).catch((e) => {
 				for (let e of t) this.requested.delete(e);
@@ -10321,25 +10321,25 @@ var iy = 1e3, ay = class {
 	}
 	retryAfter(e) {
 		let { code: t, retryAfterMs: n } = u(e);
-		D("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || by);
+		D("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || xy);
 	}
 };
-function Sy(e) {
-	let t = uu.tracksPerRequest;
+function Cy(e) {
+	let t = du.tracksPerRequest;
 	return Array.from({ length: Math.ceil(e.length / t) }, (n, r) => e.slice(r * t, (r + 1) * t));
 }
 // src/lib/meeting/views.ts
-var Cy = {
+var wy = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, wy = 200, Ty = 1e3, Ey = 16;
-function Dy(e, t) {
+}, Ty = 200, Ey = 1e3, Dy = 16;
+function Oy(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Cy);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? wy);
 	return n;
 }
-var Oy = class {
+var ky = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -10356,7 +10356,7 @@ var Oy = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.findTold(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + wy - performance.now() : wy);
+		this.schedule(n ? this.sentAt + Ty - performance.now() : Ty);
 	}
 	setHiddenByDefault(e) {
 		this.isHiddenByDefault = e, this.told.clear(), this.schedule(0);
@@ -10365,12 +10365,12 @@ var Oy = class {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
 	}
 	findTold(e) {
-		return this.told.get(e) ?? (this.isHiddenByDefault ? ky(e, Cy) : void 0);
+		return this.told.get(e) ?? (this.isHiddenByDefault ? Ay(e, wy) : void 0);
 	}
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = ky(t, n), i = this.findTold(t);
+			let r = Ay(t, n), i = this.findTold(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -10383,8 +10383,8 @@ var Oy = class {
 		this.due = Infinity;
 		let e = this.changes();
 		e.length > 0 && (this.sentAt = performance.now());
-		for (let t = 0; t < e.length; t += uu.tracksPerRequest) {
-			let n = e.slice(t, t + uu.tracksPerRequest);
+		for (let t = 0; t < e.length; t += du.tracksPerRequest) {
+			let n = e.slice(t, t + du.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, u(e)));
 		}
@@ -10395,12 +10395,12 @@ var Oy = class {
 				...t,
 				width: -1
 			});
-			this.schedule(t.retryAfterMs || Ty);
+			this.schedule(t.retryAfterMs || Ey);
 		}
 	}
 };
-function ky(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Ey) * Ey, uu.viewPixels), a = {
+function Ay(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Dy) * Dy, du.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -10408,7 +10408,7 @@ function ky(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var Ay = {
+var jy = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -10417,7 +10417,7 @@ var Ay = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, jy = 1, My = 4e3, Ny = 3e5, Py = 3, Fy = /* @__PURE__ */ new Set([
+}, My = 1, Ny = 4e3, Py = 3e5, Fy = 3, Iy = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -10432,11 +10432,11 @@ var Ay = {
 	"e2ee_unsupported",
 	"e2ee_downgrade",
 	"no_webrtc"
-]), Iy = 6, Ly = 2, Ry = 5e3, zy = 1500, By = 500, Vy = 600, Hy = (e) => new Promise((t) => setTimeout(t, e)), Uy = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Wy = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), Ly = 6, Ry = 2, zy = 5e3, By = 1500, Vy = 500, Hy = 600, Uy = (e) => new Promise((t) => setTimeout(t, e)), Wy = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Gy = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), Gy = ({ message: e }) => e.includes("database is unavailable"), Ky = class {
+].includes(e), Ky = ({ message: e }) => e.includes("database is unavailable"), qy = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	store;
@@ -10482,16 +10482,16 @@ var Ay = {
 		for (let i = this.entry.pass(n) || (t === this.automaticStay ? this.lastPass : ""), a = 0, o = 0;;) {
 			let n = Date.now();
 			try {
-				await this.openSession(i, o > 0 ? Av : void 0), r && this.endCountDown(t);
+				await this.openSession(i, o > 0 ? jv : void 0), r && this.endCountDown(t);
 				return;
 			} catch (s) {
 				if (t !== this.stay) throw new l("interrupted");
 				let c = u(s);
-				if (e && Wy(c) && Gy(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
+				if (e && Gy(c) && Ky(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
 				else if (c.code === "lobby") i = await this.knock();
-				else if (Uy(c) && a++ < Iy) await Hy(Math.max(c.retryAfterMs, Kv(a, Math.random)));
-				else if (e && Wy(c)) await this.countDown(c);
-				else if (c.code === "network" && Date.now() - n > Ry && o++ < Ly) D("join timed out");
+				else if (Wy(c) && a++ < Ly) await Uy(Math.max(c.retryAfterMs, qv(a, Math.random)));
+				else if (e && Gy(c)) await this.countDown(c);
+				else if (c.code === "network" && Date.now() - n > zy && o++ < Ry) D("join timed out");
 				else throw s;
 			}
 			if (t !== this.stay) throw new l("interrupted");
@@ -10502,8 +10502,8 @@ var Ay = {
 		for (let t = r - Date.now(); t > 0 && n === this.stay; t = r - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(t / 1e3),
-			awaitsDatabase: Gy(e)
-		}), await Hy(t % 1e3 || 1e3);
+			awaitsDatabase: Ky(e)
+		}), await Uy(t % 1e3 || 1e3);
 		t || this.endCountDown(n);
 	}
 	endCountDown(e) {
@@ -10513,9 +10513,9 @@ var Ay = {
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Qv(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new $v(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? jy : void 0,
+			e2ee: this.encrypts ? My : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -10540,10 +10540,10 @@ var Ay = {
 		if (!globalThis.RTCPeerConnection) throw new l("no_webrtc");
 		let n = this.stay, { room: r, name: i } = this.store.get(), a = await this.entry.token(r, i);
 		n === this.accountRejoin && n === this.stay && this.hooks.isRevoked?.() && this.over("removed", "signed-out"), n === this.stay && this.publishing.applyToken(a);
-		let [o, s] = await Promise.all([this.publishing.publications(), hv()]);
+		let [o, s] = await Promise.all([this.publishing.publications(), gv()]);
 		if (n !== this.stay) throw new l("interrupted");
 		if (!s && this.store.get().encryption.pin) throw new l("e2ee_unsupported");
-		let c = (e) => this.signaling === d && this.event(e), d = new Jv(this.entry.socket, {
+		let c = (e) => this.signaling === d && this.event(e), d = new Yv(this.entry.socket, {
 			joined: (e) => this.joined(d, e, o, s),
 			event: (e) => this.signaling === d && (this.encryption?.text ?? this.plain)?.receive(e, c),
 			status: (e) => this.signaling === d && this.status(e),
@@ -10562,7 +10562,7 @@ var Ay = {
 			...e && { pass: e },
 			...n === this.automaticStay && { rejoin: !0 },
 			...s && {
-				e2ee: jy,
+				e2ee: My,
 				features: [
 					...Ot,
 					"call-resumption",
@@ -10583,6 +10583,7 @@ var Ay = {
 	async ask(e, t) {
 		let n = this.encryption?.text ?? this.plain;
 		if (!n) throw new l("session_gone");
+		if (e === "record.start") return await this.requestRecording(t);
 		let r = this.encryption?.telephones, [i, a] = xt({
 			type: e,
 			...t
@@ -10617,11 +10618,11 @@ var Ay = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone || e.connector), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + uu.tracksPerRequest),
+				knocks: i.slice(a, a + du.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += uu.tracksPerRequest) < i.length);
+		while ((a += du.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -10677,16 +10678,19 @@ var Ay = {
 		});
 	}
 	async startRecording(e) {
+		return (await this.requestRecording({ connectorOnly: e })).declined;
+	}
+	async requestRecording(e) {
 		let t = this.encryption?.consent;
 		t?.grant(performance.now());
-		let { declined: n } = await this.need().request("record.start", { connectorOnly: e }).catch((e) => {
+		let n = await this.need().request("record.start", e).catch((e) => {
 			throw t?.cancel(), e;
 		});
-		return n && t?.cancel(), n;
+		return n.declined && t?.cancel(), n;
 	}
 	async sendFileKey(e, t, n) {
 		if (!this.encryption) throw new l("e2ee_no_key");
-		let r = await this.encryption.connectors.seal(e, vv(t), n);
+		let r = await this.encryption.connectors.seal(e, yv(t), n);
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
@@ -10719,11 +10723,11 @@ var Ay = {
 		if (this.signaling !== e) return;
 		let i = t.encryption;
 		if (Zt(i ? $t(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
-		D("joined", t.participant), this.views = new Oy((t) => e.request("view", { views: t })), this.subscriptions = new xy(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
-		let a = new yy({
+		D("joined", t.participant), this.views = new ky((t) => e.request("view", { views: t })), this.subscriptions = new Sy(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
+		let a = new by({
 			restart: () => (e.checkPath(), e.request("restart", {})),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Py ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < Fy ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && ["new", "connecting"].includes(c.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -10733,23 +10737,23 @@ var Ay = {
 			}
 		});
 		this.encryption = r && i ? this.encrypt(e, r, t) : null;
-		let o = this.encryption ? null : new Vt(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new hy(t.iceServers, {
+		let o = this.encryption ? null : new Vt(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new gy(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => s(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && a.ice(e),
-			serverMoved: () => e.probe(By),
+			serverMoved: () => e.probe(Vy),
 			failed: () => a.server("failed")
 		});
-		this.recovery = a, this.packets = new ny(), this.packets.watch(c.pc, () => e.checkPath()), this.peerNow = c, this.plain = o, this.stopReporting = _v(this.store, (t, n) => e.request(t, n));
+		this.recovery = a, this.packets = new ry(), this.packets.watch(c.pc, () => e.checkPath()), this.peerNow = c, this.plain = o, this.stopReporting = vv(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
 		this.lastPass = t.pass, this.store.dispatch({
 			type: "joined",
 			reply: t
 		}), this.encryption && i ? this.encryption.start(i) : this.store.dispatch({
 			type: "encryption",
-			update: ln(i)
+			update: un(i)
 		}), o?.start(i ? "client" : "policy", (e) => c.setTrack(e, s(this.publishing.trackFor(e)))), this.publishing.attach({
 			setTrack: (e, t) => c.setTrack(e, s(t)),
 			mute: (t, n) => e.request("mute", {
@@ -10763,7 +10767,7 @@ var Ay = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new Fu(t, this.store, n, {
+		return new Iu(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			sendConsent: this.sendConsent,
@@ -10796,14 +10800,14 @@ var Ay = {
 				D("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				Rn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				zn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && Rn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && zn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -10817,7 +10821,7 @@ var Ay = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), My);
+				}), Ny);
 				return;
 			}
 			case "moved":
@@ -10873,14 +10877,14 @@ var Ay = {
 		}
 	}
 	show() {
-		this.views?.show(Dy(this.store.get(), this.sizes));
+		this.views?.show(Oy(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => this.subscriptions?.update());
 	}
 	selectTracks() {
 		if (this.encryption?.started === !1) return null;
-		let e = this.store.get(), t = Bn(e);
+		let e = this.store.get(), t = Vn(e);
 		return {
 			present: t,
 			wanted: this.entry.selectTracks?.(e) ?? t,
@@ -10903,12 +10907,12 @@ var Ay = {
 			this.resumeGrace = setTimeout(() => this.store.dispatch({
 				type: "link",
 				link: "resuming"
-			}), zy);
+			}), By);
 			return;
 		}
 		this.counts.resumes++;
 		let { packets: t, recovery: n } = this;
-		setTimeout(() => t?.hasStopped && n?.networkChanged(), Vy), this.store.get().link === "resuming" && (this.store.dispatch({
+		setTimeout(() => t?.hasStopped && n?.networkChanged(), Hy), this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back());
@@ -10936,8 +10940,8 @@ var Ay = {
 			type: "media",
 			media: "connecting"
 		});
-		let o = Date.now() + Ny;
-		await Hy(e);
+		let o = Date.now() + Py;
+		await Uy(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -10949,11 +10953,11 @@ var Ay = {
 				if (D("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
 				if (r.code === "removed") return this.removed("removed", r.detail);
 				if (r.detail === "replaced") return this.over("replaced");
-				if (Fy.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
-				Gy(r) && this.store.dispatch({
+				if (Iy.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
+				Ky(r) && this.store.dispatch({
 					type: "link",
 					link: "rejoining"
-				}), Wy(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await Hy(Math.max(r.retryAfterMs, Gv(e, Math.random)));
+				}), Gy(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await Uy(Math.max(r.retryAfterMs, Kv(e, Math.random)));
 			}
 		}
 	}
@@ -10976,12 +10980,12 @@ var Ay = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, qy = {
+}, Jy = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function Jy(e, t) {
-	for (let n of (t && qy[e]) ?? []) {
+async function Yy(e, t) {
+	for (let n of (t && Jy[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -11002,18 +11006,18 @@ async function Jy(e, t) {
 	return "";
 }
 // src/lib/pageevents.ts
-function Yy(e) {
+function Xy(e) {
 	for (let t of [
 		"click",
 		"touchend",
 		"keydown"
 	]) globalThis.addEventListener?.(t, e, { capture: !0 });
 }
-function Xy(e, t) {
+function Zy(e, t) {
 	globalThis.document?.addEventListener("visibilitychange", () => document.hidden || e(), { signal: t });
 }
 // src/lib/store.ts
-function Zy(e, t) {
+function Qy(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -11035,7 +11039,7 @@ function Zy(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var Qy = class {
+var $y = class {
 	video;
 	live;
 	shown = "";
@@ -11044,20 +11048,20 @@ var Qy = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), eb(this.video, null), !n)) return;
-		eb(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), tb(this.video, null), !n)) return;
+		tb(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function $y(e, { mode: t }) {
+function eb(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function eb(e, t) {
+function tb(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var tb = class {
+var nb = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -11135,7 +11139,7 @@ var tb = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = nb(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = rb(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -11148,7 +11152,7 @@ var tb = class {
 		this.changed(e);
 	}
 };
-function nb({ video: e, width: t, height: n }) {
+function rb({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -11159,25 +11163,25 @@ function nb({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var rb = {
+var ib = {
 	meeting: !1,
 	call: !1
-}, ib = !1, ab = null, ob = !1;
-function sb(e, t = "meeting") {
-	rb[t] !== e && (rb[t] = e, ib = rb.meeting || rb.call, cb());
+}, ab = !1, ob = null, sb = !1;
+function cb(e, t = "meeting") {
+	ib[t] !== e && (ib[t] = e, ab = ib.meeting || ib.call, lb());
 }
-async function cb() {
-	ob || (ib ? ab || document.hidden || !("wakeLock" in navigator) || (ob = !0, ab = await navigator.wakeLock.request("screen").catch(() => null), ob = !1, ab?.addEventListener("release", () => {
-		ab = null;
-	}), ib || await cb()) : (await ab?.release().catch(() => void 0), ab = null));
+async function lb() {
+	sb || (ab ? ob || document.hidden || !("wakeLock" in navigator) || (sb = !0, ob = await navigator.wakeLock.request("screen").catch(() => null), sb = !1, ob?.addEventListener("release", () => {
+		ob = null;
+	}), ab || await lb()) : (await ob?.release().catch(() => void 0), ob = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void cb());
+globalThis.document?.addEventListener("visibilitychange", () => void lb());
 // src/lib/captions/passages.ts
-var lb = 330;
-function ub(e) {
+var ub = 330;
+function db(e) {
 	return (Mt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var db = class {
+var fb = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -11188,7 +11192,7 @@ var db = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = ub(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = db(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -11200,7 +11204,7 @@ var db = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), lb) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), ub) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -11212,24 +11216,24 @@ var db = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function fb() {
+function pb() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function pb(e) {
-	return await fb()?.available({
+async function mb(e) {
+	return await pb()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function mb(e) {
-	return await fb()?.install({
+async function hb(e) {
+	return await pb()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function hb(e, t, n, r) {
-	let i = fb();
+function gb(e, t, n, r) {
+	let i = pb();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -11254,16 +11258,16 @@ function hb(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var gb = 500, _b = 3, vb = 20, yb = 6e4, bb = /* @__PURE__ */ new Set([
+var _b = 500, vb = 3, yb = 20, bb = 6e4, xb = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), xb = (e) => new Promise((t) => setTimeout(t, e)), Sb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function Cb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), Sb = (e) => new Promise((t) => setTimeout(t, e)), Cb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function wb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var wb = class {
+var Tb = class {
 	context;
 	language;
 	onFailure;
@@ -11275,7 +11279,7 @@ var wb = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, pb(t).then((t) => {
+		this.context = e, this.language = t, this.onFailure = n, mb(t).then((t) => {
 			t !== "available" && this.fail(new l("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
@@ -11288,8 +11292,8 @@ var wb = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		Sb(e) && t !== this.announcement.sender && this.announce(t);
-		let n = Sb(e) && this.announcement.isAccepted && Cb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		Cb(e) && t !== this.announcement.sender && this.announce(t);
+		let n = Cb(e) && this.announcement.isAccepted && wb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -11304,21 +11308,21 @@ var wb = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && Sb(this.context.store.get()) && this.fail(u(e));
+			this.announcement === t && Cb(this.context.store.get()) && this.fail(u(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new db((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new fb((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let i = xb(gb << r), a = await hb(e, this.language, n, (e, n) => {
+			let i = Sb(_b << r), a = await gb(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = a ? r + 1 : 0, r === _b) return this.fail(new l("speech_failed", a));
+			if (t.finish(), r = a ? r + 1 : 0, r === vb) return this.fail(new l("speech_failed", a));
 			await i;
 		}
 	}
@@ -11326,7 +11330,7 @@ var wb = class {
 		let { store: n, room: r } = this.context, i = performance.now(), a = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < yb : a++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < bb : a++ === 0);
 		}, async () => {
 			if (!this.announcement.isAccepted) throw new l("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - i);
@@ -11346,11 +11350,11 @@ var wb = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = u(e);
-			if (n === vb || !bb.has(t)) throw e;
-			await xb(Math.max(r, n * 1e3));
+			if (n === yb || !xb.has(t)) throw e;
+			await Sb(Math.max(r, n * 1e3));
 		}
 	}
-}, Tb = class {
+}, Eb = class {
 	context;
 	own = null;
 	stops = 0;
@@ -11366,25 +11370,25 @@ var wb = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await pb(e) !== "available" && !await mb(e)) throw new l("speech_unavailable");
-		n === this.stops && (this.own = new wb(this.context, e, t));
+		if (await mb(e) !== "available" && !await hb(e)) throw new l("speech_unavailable");
+		n === this.stops && (this.own = new Tb(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, Eb = "sotto data 1", Db = 6e4, Ob = 3e4, kb = 12, Ab = 64, jb = new TextDecoder("utf-8", {
+}, Db = "sotto data 1", Ob = 6e4, kb = 3e4, Ab = 12, jb = 64, Mb = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), Mb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function Nb({ mls: e }, { label: t, sender: n }, r) {
-	return y(v(Eb), e.authenticator, x(v(t)), x(v(n)), r);
+}), Nb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function Pb({ mls: e }, { label: t, sender: n }, r) {
+	return y(v(Db), e.authenticator, x(v(t)), x(v(n)), r);
 }
-async function Pb(e, t, n) {
+async function Fb(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(kb)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, Ab), r.subarray(Ab)];
-	if (!await Ta(new Uint8Array(Mb(e, t.sender)?.signatureKey ?? []), Nb(e, t, a), i)) throw Error("invalid signature");
+		iv: n.take(Ab)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, jb), r.subarray(jb)];
+	if (!await Ea(new Uint8Array(Nb(e, t.sender)?.signatureKey ?? []), Pb(e, t, a), i)) throw Error("invalid signature");
 	let o = new E(a), [s, c, l] = [
 		o.integer(6),
 		o.bytes16(),
@@ -11393,20 +11397,20 @@ async function Pb(e, t, n) {
 	if (c.length > 128 || o.left > 6e4) throw Error("too large");
 	return {
 		sequence: s,
-		topic: jb.decode(c),
-		to: jb.decode(l),
+		topic: Mb.decode(c),
+		to: Mb.decode(l),
 		payload: o.take(o.left)
 	};
 }
-var Fb = class {
+var Ib = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", v(Eb), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", v(Db), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), Ob), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), kb), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -11422,8 +11426,8 @@ var Fb = class {
 	async seal(e, t, { topic: n, to: r, payload: i }) {
 		let a = this.epochs.get(e);
 		if (!a) throw new l("e2ee_no_key");
-		if (r && !Mb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
-		let o = y(b(++this.sequence, 6), x(v(n)), x(v(r)), i), s = await a.mls.sign(Nb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(kb));
+		if (r && !Nb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
+		let o = y(b(++this.sequence, 6), x(v(n)), x(v(r)), i), s = await a.mls.sign(Pb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(Ab));
 		return y(b(e, 4), c, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: c
@@ -11432,30 +11436,30 @@ var Fb = class {
 	async open(e, t) {
 		let n = new E(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await Pb(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await Fb(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(Mb(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(Nb(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, Ib = 59e3, Lb = 16, Rb = 16 << 20, zb = 6e4;
-async function* Bb(e) {
+}, Lb = 59e3, Rb = 16, zb = 16 << 20, Bb = 6e4;
+async function* Vb(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? v(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += Ib) yield t.subarray(e, e + Ib);
+			for (let e = 0; e < t.length; e += Lb) yield t.subarray(e, e + Lb);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var Vb = class {
+var Hb = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= Lb;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= Rb;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new l("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -11466,7 +11470,7 @@ var Vb = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: Rb }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: zb }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -11481,7 +11485,7 @@ var Vb = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), zb);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), Bb);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new l("interrupted", t)), this.remove(e);
@@ -11489,35 +11493,35 @@ var Vb = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, Hb = 8, Ub = new TextDecoder("utf-8", { ignoreBOM: !0 }), Wb = () => crypto.getRandomValues(new Uint8Array(Hb));
-function Gb(e) {
+}, Ub = 8, Wb = new TextDecoder("utf-8", { ignoreBOM: !0 }), Gb = () => crypto.getRandomValues(new Uint8Array(Ub));
+function Kb(e) {
 	let t = v(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new l("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
 	return x(t);
 }
-function Kb(e, t) {
+function qb(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? v(e) : new Uint8Array(e);
 	if (n.length > t) throw new l("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function qb(e, t) {
+function Jb(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function Jb(e, t, n) {
+function Yb(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var Yb = class {
+var Xb = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new Vb();
+	streams = new Hb();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -11531,10 +11535,10 @@ var Yb = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		qb(n, i), Gb(e), await this.channels.send({
+		Jb(n, i), Kb(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: Kb(t, Db)
+			payload: qb(t, Ob)
 		}, r);
 	}
 	flush() {
@@ -11549,7 +11553,7 @@ var Yb = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new l("bad_request", "a request needs a recipient");
-		let i = Wb(), a = y(i, Gb(t), Kb(n, Ib)), o;
+		let i = Gb(), a = y(i, Kb(t), qb(n, Lb)), o;
 		try {
 			return await new Promise((n, s) => {
 				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + re(i), (e, r) => {
@@ -11565,19 +11569,19 @@ var Yb = class {
 		}
 	}
 	onRequest(e, t) {
-		return Jb(this.requestHandlers, e, t);
+		return Yb(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		qb(n, r);
-		let i = Wb(), a = (e, ...t) => this.channels.send({
+		Jb(n, r);
+		let i = Gb(), a = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: y(i, ...t)
 		});
-		await a("stream", Gb(e), Kb(t instanceof File ? t.name : "", Ib));
+		await a("stream", Kb(e), qb(t instanceof File ? t.name : "", Lb));
 		let { interruptions: o } = this.channels, s = 0;
 		try {
-			for await (let e of Bb(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
+			for await (let e of Vb(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
 			if (this.channels.interruptions !== o) throw new l("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw a("chunk", b(s + 1, 4)).catch(() => void 0), e;
@@ -11585,7 +11589,7 @@ var Yb = class {
 		await a("chunk", b(s, 4));
 	}
 	onStream(e, t) {
-		return Jb(this.streamHandlers, e, t);
+		return Yb(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -11593,9 +11597,9 @@ var Yb = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new E(r), a = i.take(Hb);
+		let i = new E(r), a = i.take(Ub);
 		if (t === "sotto.chunk") return this.streams.append(n, re(a), i.integer(4), i.take(i.left));
-		let [o, s] = [Ub.decode(i.bytes16()), Ub.decode(i.take(i.left))];
+		let [o, s] = [Wb.decode(i.bytes16()), Wb.decode(i.take(i.left))];
 		t === "sotto.response" && this.pending.get(n + re(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
@@ -11609,7 +11613,7 @@ var Yb = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = Kb(await i?.(r, e) ?? "", Ib);
+			o = qb(await i?.(r, e) ?? "", Lb);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
@@ -11619,16 +11623,16 @@ var Yb = class {
 			payload: y(t, x(v(a)), o)
 		}).catch(() => void 0);
 	}
-}, Xb = {
+}, Zb = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, Zb = 262144, Qb = 16 << 20, $b = 15e3, ex = 1e4, tx = 20;
-function nx(e) {
+}, Qb = 262144, $b = 16 << 20, ex = 15e3, tx = 1e4, nx = 20;
+function rx(e) {
 	return new Promise((t) => {
-		setTimeout(t, tx), e && (e.onbufferedamountlow = t);
+		setTimeout(t, nx), e && (e.onbufferedamountlow = t);
 	});
 }
-var rx = class {
+var ix = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -11645,7 +11649,7 @@ var rx = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new Fb();
+		let e = this.cipher = new Ib();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -11658,22 +11662,22 @@ var rx = class {
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? Xb.lossy : Xb.reliable, r = performance.now() + $b, i = t ? 0 : performance.now() + ex;
+		let n = t ? Zb.lossy : Zb.reliable, r = performance.now() + ex, i = t ? 0 : performance.now() + tx;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < i);) {
 				if (performance.now() > r) throw new l("network", "the data channel was not writable within 15 seconds");
-				await nx(this.channels.get(n));
+				await rx(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
 		let { interruptions: e } = this;
-		return this.enqueue(Xb.reliable, async () => {
-			let t = this.channels.get(Xb.reliable), { peer: n } = this.room, r = performance.now() + $b;
+		return this.enqueue(Zb.reliable, async () => {
+			let t = this.channels.get(Zb.reliable), { peer: n } = this.room, r = performance.now() + ex;
 			if (t) {
 				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
 					if (performance.now() > r) throw new l("network", "the server did not take the queued data within 15 seconds");
-					await nx();
+					await rx();
 				}
 				if (!n || this.room.peer !== n) throw new l("session_gone");
 				if (this.interruptions !== e) throw new l("interrupted", "a failover may have lost queued data");
@@ -11697,8 +11701,8 @@ var rx = class {
 		if (o.policy === "off") throw new l("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!s) throw new l("e2ee_unsupported");
 		let c = this.obtainChannel(e);
-		if (c?.readyState !== "open" || c.bufferedAmount > Zb) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(Eb);
+		if (c?.readyState !== "open" || c.bufferedAmount > Qb) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(Db);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new l("e2ee_consent");
 		if (n && this.hasJoiningRecipient(s, u, t.to)) return !1;
 		let f = await s.seal(u, {
@@ -11711,18 +11715,18 @@ var rx = class {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === Xb.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = Zb / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === Zb.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = Qb / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + ex, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await nx();
+		let n = performance.now() + tx, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await rx();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(Xb).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(Zb).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await nx();
+			for (; t.isEarly(e) && performance.now() < i;) await rx();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -11735,17 +11739,17 @@ var rx = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(Xb.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > Qb) {
+		n.startsWith(Zb.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > $b) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + $b;
+			let t = performance.now() + ex;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, ix = class {
+}, ax = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -11753,20 +11757,20 @@ var rx = class {
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Ws(e), Us(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Gs(e), Ws(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), Js(r);
+		this.oHash.update(r), Ys(r);
 	}
 	update(e) {
-		return Gs(this), this.iHash.update(e), this;
+		return Ks(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Gs(this), Us(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Ks(this), Ws(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -11783,31 +11787,31 @@ var rx = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, ax = (e, t, n) => new ix(e, t).update(n).digest();
-ax.create = (e, t) => new ix(e, t);
+}, ox = (e, t, n) => new ax(e, t).update(n).digest();
+ox.create = (e, t) => new ax(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function ox(e, t, n) {
-	return Ws(e), n === void 0 && (n = new Uint8Array(e.outputLen)), ax(e, n, t);
+function sx(e, t, n) {
+	return Gs(e), n === void 0 && (n = new Uint8Array(e.outputLen)), ox(e, n, t);
 }
-var sx = /* @__PURE__ */ Uint8Array.of(0), cx = /* @__PURE__ */ Uint8Array.of();
-function lx(e, t, n, r = 32) {
-	Ws(e), Hs(r, "length");
+var cx = /* @__PURE__ */ Uint8Array.of(0), lx = /* @__PURE__ */ Uint8Array.of();
+function ux(e, t, n, r = 32) {
+	Gs(e), Us(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = cx : Us(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = ax.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) sx[0] = e + 1, c.update(e === 0 ? cx : l).update(n).update(sx).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Js(l, sx), o.slice(0, r);
+	n === void 0 ? n = lx : Ws(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = ox.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) cx[0] = e + 1, c.update(e === 0 ? lx : l).update(n).update(cx).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Ys(l, cx), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function ux(e, t, n) {
+function dx(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function dx(e, t, n) {
+function fx(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var fx = class {
+var px = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -11819,27 +11823,27 @@ var fx = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Ys(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Xs(this.buffer);
 	}
 	update(e) {
-		Gs(this), Us(e);
+		Ks(this), Ws(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = Ys(e);
+				let t = Xs(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Gs(this), Ks(e, this), this.finished = !0;
+		Ks(this), qs(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, Js(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, Ys(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = Ys(e), s = this.outputLen;
+		let o = Xs(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -11859,7 +11863,7 @@ var fx = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, px = /* @__PURE__ */ Uint32Array.from([
+}, mx = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -11868,7 +11872,7 @@ var fx = class {
 	2600822924,
 	528734635,
 	1541459225
-]), mx = /* @__PURE__ */ Uint32Array.from([
+]), hx = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -11933,7 +11937,7 @@ var fx = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), hx = /* @__PURE__ */ new Uint32Array(64), gx = class extends fx {
+]), gx = /* @__PURE__ */ new Uint32Array(64), _x = class extends px {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -11954,63 +11958,63 @@ var fx = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) hx[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) gx[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = hx[e - 15], n = hx[e - 2], r = Xs(t, 7) ^ Xs(t, 18) ^ t >>> 3, i = Xs(n, 17) ^ Xs(n, 19) ^ n >>> 10;
-			hx[e] = i + hx[e - 7] + r + hx[e - 16] | 0;
+			let t = gx[e - 15], n = gx[e - 2], r = Zs(t, 7) ^ Zs(t, 18) ^ t >>> 3, i = Zs(n, 17) ^ Zs(n, 19) ^ n >>> 10;
+			gx[e] = i + gx[e - 7] + r + gx[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Xs(o, 6) ^ Xs(o, 11) ^ Xs(o, 25), u = l + t + ux(o, s, c) + mx[e] + hx[e] | 0, d = (Xs(n, 2) ^ Xs(n, 13) ^ Xs(n, 22)) + dx(n, r, i) | 0;
+			let t = Zs(o, 6) ^ Zs(o, 11) ^ Zs(o, 25), u = l + t + dx(o, s, c) + hx[e] + gx[e] | 0, d = (Zs(n, 2) ^ Zs(n, 13) ^ Zs(n, 22)) + fx(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Js(hx);
+		Ys(gx);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), Js(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), Ys(this.buffer);
 	}
-}, _x = class extends gx {
-	A = px[0] | 0;
-	B = px[1] | 0;
-	C = px[2] | 0;
-	D = px[3] | 0;
-	E = px[4] | 0;
-	F = px[5] | 0;
-	G = px[6] | 0;
-	H = px[7] | 0;
+}, vx = class extends _x {
+	A = mx[0] | 0;
+	B = mx[1] | 0;
+	C = mx[2] | 0;
+	D = mx[3] | 0;
+	E = mx[4] | 0;
+	F = mx[5] | 0;
+	G = mx[6] | 0;
+	H = mx[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, vx = /* @__PURE__ */ tc(() => new _x(), /* @__PURE__ */ nc(1)), { subtle: yx } = crypto, bx = {
+}, yx = /* @__PURE__ */ nc(() => new vx(), /* @__PURE__ */ rc(1)), { subtle: bx } = crypto, xx = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, xx = {
+}, Sx = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Sx = 1, Cx = 204800, wx = 7948800, Tx = 16, Ex = 25, Dx = 16, Ox = (e, t) => v(`sotto ${e} 1 ${t}`), kx = b(0, 1);
-async function Ax(e, t, n) {
+}, Cx = 1, wx = 204800, Tx = 7948800, Ex = 16, Dx = 25, Ox = 16, kx = (e, t) => v(`sotto ${e} 1 ${t}`), Ax = b(0, 1);
+async function jx(e, t, n) {
 	let r = new E(t);
-	if (r.integer(1) !== bx.identity) throw T();
+	if (r.integer(1) !== xx.identity) throw T();
 	let i = r.bytes16(), a = r.integer(1);
 	if (a < 1 || a > 5) throw T();
 	let o = Array.from({ length: a }, () => r.bytes16()), s = r.bytes16();
 	r.end();
-	let c = await Ts(o, e.roots, n);
+	let c = await Es(o, e.roots, n);
 	if (!c?.names.includes(e.domain)) throw new l("untrusted", "certificate not trusted for the domain");
-	if (!await Ss(c, y(Ox(e.service, "identity"), kx, i), s)) throw new l("untrusted", "invalid identity signature");
+	if (!await Cs(c, y(kx(e.service, "identity"), Ax, i), s)) throw new l("untrusted", "invalid identity signature");
 	let u = new E(i);
-	if (u.integer(1) !== Sx) throw T();
+	if (u.integer(1) !== Cx) throw T();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -12018,7 +12022,7 @@ async function Ax(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new l("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > wx) throw new l("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Tx) throw new l("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -12028,38 +12032,38 @@ async function Ax(e, t, n) {
 		chain: o
 	};
 }
-async function jx(e) {
-	if (e.keys.has(1) && await Ic()) return {
+async function Mx(e) {
+	if (e.keys.has(1) && await Lc()) return {
 		suite: 1,
-		kem: Mc
+		kem: Nc
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: Dc
+		kem: Oc
 	};
 	throw new l("untrusted", "no common cipher suite");
 }
-async function Mx(e, t, n) {
-	let r = await n.generate(), i = y(b(bx.open, 1), b(Sx, 1), b(t, 2), e.hash), { enc: a, context: o } = await Os(n, Es, e.keys.get(t), y(Ox(e.service, "open"), kx, i)), s = y(i, x(a), x(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Nx(e, t, n) {
+	let r = await n.generate(), i = y(b(xx.open, 1), b(Cx, 1), b(t, 2), e.hash), { enc: a, context: o } = await ks(n, Ds, e.keys.get(t), y(kx(e.service, "open"), Ax, i)), s = y(i, x(a), x(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Nx(e.service, n, r, c, s, t)
+		finish: (t) => Px(e.service, n, r, c, s, t)
 	};
 }
-async function Nx(e, t, n, r, i, a) {
+async function Px(e, t, n, r, i, a) {
 	let o = new E(a);
-	if (o.integer(1) !== bx.accept) throw T();
-	let s = o.take(Tx), c = o.bytes16(), u = o.take(32);
+	if (o.integer(1) !== xx.accept) throw T();
+	let s = o.take(Ex), c = o.bytes16(), u = o.take(32);
 	o.end();
-	let d = await Px(e, r, await (await ks(t, Ds, n, c, y(Ox(e, "accept"), kx, await ie(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
+	let d = await Fx(e, r, await (await As(t, Os, n, c, y(kx(e, "accept"), Ax, await ie(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
 	if (!S(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
-	return new Fx(e, s, d.binding, d.toService, d.toClient);
+	return new Ix(e, s, d.binding, d.toService, d.toClient);
 }
-async function Px(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ie(y(Ox(e, "transcript"), kx, ...a)), s = ox(vx, n, t);
+async function Fx(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ie(y(kx(e, "transcript"), Ax, ...a)), s = sx(yx, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => lx(vx, s, y(Ox(e, t), kx, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await yx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => ux(yx, s, y(kx(e, t), Ax, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await bx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -12072,7 +12076,7 @@ async function Px(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var Fx = class {
+var Ix = class {
 	id;
 	binding;
 	service;
@@ -12084,15 +12088,15 @@ var Fx = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(bx.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + Dx > Cx) throw new l("too_large");
-		return y(t, new Uint8Array(await yx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(xx.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + Ox > wx) throw new l("too_large");
+		return y(t, new Uint8Array(await bx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Ex);
-		if (!S(t, y(b(bx.data, 1), this.id, b(this.came++, 8)))) throw T();
+		let t = e.slice(0, Dx);
+		if (!S(t, y(b(xx.data, 1), this.id, b(this.came++, 8)))) throw T();
 		try {
-			return new Uint8Array(await yx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Ex)));
+			return new Uint8Array(await bx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Dx)));
 		} catch {
 			throw T();
 		}
@@ -12104,21 +12108,21 @@ var Fx = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(Ox(this.service, "frame"), kx, b(e, 1), n)
+			additionalData: y(kx(this.service, "frame"), Ax, b(e, 1), n)
 		};
 	}
 };
-function Ix(e) {
+function Lx(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var Lx = 2e4, Rx = 6e4, zx = 33e5, Bx = class extends l {
+var Rx = 2e4, zx = 6e4, Bx = 33e5, Vx = class extends l {
 	reason;
 	constructor(e) {
-		super(e === xx.busy ? "busy" : e === xx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Sx.busy ? "busy" : e === Sx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Vx = class {
+}, Hx = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -12146,7 +12150,7 @@ var Lx = 2e4, Rx = 6e4, zx = 33e5, Bx = class extends l {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === bx.reset) throw new Bx(t[t.length - 1] ?? 0);
+		if (t[0] === xx.reset) throw new Vx(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new l("sealed", "unexpected frame type");
 		return t;
 	}
@@ -12157,7 +12161,7 @@ var Lx = 2e4, Rx = 6e4, zx = 33e5, Bx = class extends l {
 	close() {
 		this.socket.close();
 	}
-}, Hx = class {
+}, Ux = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -12171,7 +12175,7 @@ var Lx = 2e4, Rx = 6e4, zx = 33e5, Bx = class extends l {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < zx;
+		return !this.over && Date.now() - this.since < Bx;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -12179,7 +12183,7 @@ var Lx = 2e4, Rx = 6e4, zx = 33e5, Bx = class extends l {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Ix(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Lx(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -12190,14 +12194,14 @@ var Lx = 2e4, Rx = 6e4, zx = 33e5, Bx = class extends l {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(bx.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), Rx));
+				let e = await this.session.open(await this.frames.expect(xx.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), zx));
 			}
 		} catch (e) {
 			this.end(e instanceof l ? e : new l("sealed", String(e)));
 		}
 	}
-}, Ux = class {
+}, Wx = class {
 	way;
 	peer = null;
 	line = null;
@@ -12218,11 +12222,11 @@ var Lx = 2e4, Rx = 6e4, zx = 33e5, Bx = class extends l {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + Lx;
+		let n = Date.now() + Rx;
 		for (let r = 0;; r++) {
-			let i = await Gx(n, this.open()), a = i.received;
+			let i = await Kx(n, this.open()), a = i.received;
 			try {
-				return await Gx(n, i.ask(typeof e == "function" ? await e() : e));
+				return await Kx(n, i.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof l && e.code === "network" && i.received === a && i.end(new l("interrupted", "no response")), !t || r > 0 || !(e instanceof l) || e.code !== "interrupted") throw e;
 			}
@@ -12239,33 +12243,33 @@ var Lx = 2e4, Rx = 6e4, zx = 33e5, Bx = class extends l {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof Bx) || t.reason !== xx.identity || e > 0) throw t;
+			if (!(t instanceof Vx) || t.reason !== Sx.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Vx(o);
-			await Gx(Date.now() + Lx, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([bx.identify])), this.peer = await Ax(n, await e.expect(bx.identity), Date.now()));
-			let { suite: t, kem: a } = await jx(this.peer), s = await Mx(this.peer, t, a);
+			let e = new Hx(o);
+			await Kx(Date.now() + Rx, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([xx.identify])), this.peer = await jx(n, await e.expect(xx.identity), Date.now()));
+			let { suite: t, kem: a } = await Mx(this.peer), s = await Nx(this.peer, t, a);
 			e.send(s.frame);
-			let c = new Hx(e, await s.finish(await e.expect(bx.accept)), i);
+			let c = new Ux(e, await s.finish(await e.expect(xx.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function Wx(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new Vx(n(e, t));
+async function Gx(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new Hx(n(e, t));
 	try {
-		return await Gx(Date.now() + Lx, r.opened().then(() => (r.send(new Uint8Array([bx.identify])), r.expect(bx.identity))));
+		return await Kx(Date.now() + Rx, r.opened().then(() => (r.send(new Uint8Array([xx.identify])), r.expect(xx.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function Gx(e, t) {
+async function Kx(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new l("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -12276,15 +12280,15 @@ async function Gx(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function Kx(e) {
+function qx(e) {
 	return e.startsWith("b_");
 }
-var qx = class extends l {}, Jx = class {
+var Jx = class extends l {}, Yx = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Ux({
+		this.domain = e.domain, this.asking = new Wx({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -12302,9 +12306,9 @@ var qx = class extends l {}, Jx = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw Yx(r);
+			throw Xx(r);
 		}
-		throw Yx({
+		throw Xx({
 			status: r,
 			headers: i,
 			body: a
@@ -12318,16 +12322,16 @@ var qx = class extends l {}, Jx = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Tl());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = El());
 		let s = await this.asking.ask(async () => {
-			let a = r && await wl(r, {
+			let a = r && await Tl(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: Tl(),
+				id: El(),
 				method: e,
 				path: t,
 				headers: {
@@ -12344,26 +12348,26 @@ var qx = class extends l {}, Jx = class {
 		};
 	}
 };
-function Yx({ headers: e, body: t }) {
+function Xx({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: i = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new qx(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new Jx(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var Xx = 16, Zx = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => C((await ie(y(v(e), b(0, 1), t))).subarray(0, Xx))));
-async function Qx(e) {
-	return (await Zx(e)).join(".");
+var Zx = 16, Qx = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => C((await ie(y(v(e), b(0, 1), t))).subarray(0, Zx))));
+async function $x(e) {
+	return (await Qx(e)).join(".");
 }
-function $x(e) {
-	return eS(e, async (e, t) => t);
+function eS(e) {
+	return tS(e, async (e, t) => t);
 }
-async function eS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await tS(e, n) : e, c = new Jx(s, r, i);
+async function tS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await nS(e, n) : e, c = new Yx(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(w(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await Qx(s),
+				fingerprint: await $x(s),
 				basis: o
 			},
 			keys: n.map(w),
@@ -12373,8 +12377,8 @@ async function eS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function tS(e, t) {
-	let n = await Zx(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function nS(e, t) {
+	let n = await Qx(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new l("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -12382,12 +12386,12 @@ async function tS(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function nS(e) {
-	let t = await rS(e);
+async function rS(e) {
+	let t = await iS(e);
 	if (t?.pin === "differs") throw new l("identity_changed");
 	return t?.service ?? null;
 }
-async function rS(e) {
+async function iS(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -12400,15 +12404,15 @@ async function rS(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new l("network", `status ${t.status}`);
-	return iS(aS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	return aS(oS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function iS(e, t) {
+async function aS(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await sS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await cS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -12422,7 +12426,7 @@ async function iS(e, t) {
 		pinned: i
 	};
 }
-function aS(e) {
+function oS(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new l("internal", "no identity");
 	return {
@@ -12430,22 +12434,22 @@ function aS(e) {
 		roots: n.map((e) => w(String(e)))
 	};
 }
-function oS(e, t) {
+function sS(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => S(e, t)));
 }
-async function sS({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => cS(await ie(e))))];
+async function cS({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => lS(await ie(e))))];
 }
-function cS(e) {
+function lS(e) {
 	return re(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function lS(e, t) {
-	let n = await eS(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function uS(e, t) {
+	let n = await tS(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: i } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!i) throw new l("no_keys");
 		return {
-			...aS(i),
+			...oS(i),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -12453,10 +12457,10 @@ async function lS(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await Wx(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await Gx(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await Ax({
+			chain: (await jx({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -12467,9 +12471,9 @@ async function lS(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function uS(e, t) {
+function dS(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await nS((e, t) => fetch(n + String(e), t));
+		let e = await rS((e, t) => fetch(n + String(e), t));
 		if (!e) throw new l("no_accounts");
 		return {
 			known: e,
@@ -12480,14 +12484,14 @@ function uS(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => $x(await r()),
-		fetchKmsTrust: async (e) => lS(await r(), e)
+		fetchIssuer: async () => eS(await r()),
+		fetchKmsTrust: async (e) => uS(await r(), e)
 	};
 }
-function dS(e, t) {
+function fS(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function fS(e, t = e) {
+function pS(e, t = e) {
 	if (e.readyState === "ended") throw new Pe("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
@@ -12500,7 +12504,7 @@ function fS(e, t = e) {
 	}, 100);
 	return n;
 }
-var pS = class extends Ie {
+var mS = class extends Ie {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -12513,13 +12517,13 @@ var pS = class extends Ie {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: fS(r),
+			device: pS(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => fS(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => pS(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -12531,8 +12535,8 @@ var pS = class extends Ie {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				dS(e, t.kind);
-				let n = fS(e, t);
+				fS(e, t.kind);
+				let n = pS(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -12546,26 +12550,26 @@ var pS = class extends Ie {
 	}
 };
 // sdk/src/origin.ts
-function mS(e) {
+function hS(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof l) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new l("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new l("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/speakerpool.ts
-var hS = 8, gS = [], _S = /* @__PURE__ */ new Set(), vS = () => gS.shift() ?? document.createElement("audio");
-function yS(e) {
+var gS = 8, _S = [], vS = /* @__PURE__ */ new Set(), yS = () => _S.shift() ?? document.createElement("audio");
+function bS(e) {
 	if (Ve() === "safari" && He()) {
-		for (; e && gS.length < hS;) gS.push(document.createElement("audio"));
-		for (let t of [..._S, ...gS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
+		for (; e && _S.length < gS;) _S.push(document.createElement("audio"));
+		for (let t of [...vS, ..._S]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
 	}
 }
-Yy(() => yS(Ee("speaker")));
+Xy(() => bS(Ee("speaker")));
 // src/lib/meeting/audio.ts
-var bS = [
+var xS = [
 	523.25,
 	659.25,
 	783.99
-], xS = 1400, SS = 1e3, CS = class {
+], SS = 1400, CS = 1e3, wS = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -12575,7 +12579,7 @@ var bS = [
 		this.holder = e, this.blocked = t;
 	}
 	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), _S.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), vS.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
 		for (let [t, n] of e) {
 			let e = this.sinks.get(t) ?? this.add(t);
 			this.tracks.get(e) !== n && this.attachTrack(e, n);
@@ -12590,49 +12594,49 @@ var bS = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		yS(e), He() && await document.createElement("audio").setSinkId(e), De("speaker", e), await Promise.all([...this.sinks.values()].map((e) => TS(e)));
+		bS(e), He() && await document.createElement("audio").setSinkId(e), De("speaker", e), await Promise.all([...this.sinks.values()].map((e) => ES(e)));
 	}
 	async updateSpeaker() {
 		let e = (await Ue()).speaker.some((e) => e.id === Ee("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => TS(t, e)));
+		await Promise.all([...this.sinks.values()].map((t) => ES(t, e)));
 	}
-	async chime(e = bS) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = vS();
-		await TS(r);
+	async chime(e = xS) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = yS();
+		await ES(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, xS)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, SS)), r.srcObject = null, await t.close();
 	}
 	add(e) {
-		let t = vS();
-		return _S.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+		let t = yS();
+		return vS.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await TS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await ES(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	replayLater(e) {
 		setTimeout(() => {
 			e.paused && this.tracks.get(e)?.readyState === "live" && (document.hidden || this.play(e), e.paused && this.replayLater(e));
-		}, SS);
+		}, CS);
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, wS = /* @__PURE__ */ new WeakMap();
-async function TS(e, t = !0) {
+}, TS = /* @__PURE__ */ new WeakMap();
+async function ES(e, t = !0) {
 	if (!He()) return;
-	let n = Promise.resolve(wS.get(e)).then(() => {
+	let n = Promise.resolve(TS.get(e)).then(() => {
 		let n = t ? Ee("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	wS.set(e, n), await n, wS.get(e) !== n && await wS.get(e);
+	TS.set(e, n), await n, TS.get(e) !== n && await TS.get(e);
 }
 // sdk/src/playback.ts
-var ES = (e, t) => `${e}/${t}`, DS = class extends CS {
+var DS = (e, t) => `${e}/${t}`, OS = class extends wS {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -12646,15 +12650,85 @@ var ES = (e, t) => `${e}/${t}`, DS = class extends CS {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, ES(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, DS(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
 		}
 	}
+}, kS = 6e4, AS = 2e3, jS = /* @__PURE__ */ new Set([
+	"bad_request",
+	"forbidden",
+	"not_found",
+	"connector_uncertified"
+]), MS = {
+	off: "the server has no recording connector; it needs the program sotto with recording.enabled",
+	unapproved: "the recording connector has not been approved; see `sotto kms approve`",
+	unencrypted: "the meeting is not end-to-end encrypted"
+};
+function NS(e) {
+	let [, t, n] = /^rk_([0-9a-f-]{36})\.([\w-]{43})$/.exec(e) ?? [];
+	if (!t || !n) throw TypeError("the key must be one from createRecordingKey of the server entry");
+	return {
+		id: t,
+		fileKey: Uint8Array.from(atob(n.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0))
+	};
+}
+var PS = class {
+	store;
+	room;
+	attempt = null;
+	constructor(e, t) {
+		this.store = e, this.room = t, e.subscribe(() => this.followRecorder());
+	}
+	async start(e) {
+		let t = NS(e);
+		if (this.attempt) throw new l("conflict", "this client is already recording");
+		let n;
+		await new Promise((e, r) => {
+			let i = this.attempt = {
+				...t,
+				connector: "",
+				hasKey: !1,
+				hasStarted: !1,
+				resolve: e,
+				reject: r
+			};
+			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), kS), this.room.startRecording(!0).then((e) => {
+				e && this.finish(i, new l("unavailable", MS[e] ?? "the recording connector does not respond"));
+			}, (e) => this.finish(i, e));
+		}).finally(() => clearTimeout(n));
+	}
+	async stop() {
+		let e = this.attempt;
+		await this.room.stopRecording(), e && this.finish(e, new l("interrupted", "the recording was stopped"));
+	}
+	followRecorder() {
+		let { attempt: e } = this;
+		if (!e) return;
+		let { me: t, screen: n, encryption: r, recording: i } = this.store.get();
+		if (n !== "meeting" || e.hasStarted && !i.active) return this.finish(e, new l("interrupted", "the recording has ended"));
+		e.hasStarted = i.active, e.hasStarted && e.hasKey && e.resolve();
+		let a = r.members.find((e) => nn(e) && e.connector?.admittedBy === t)?.participant ?? "";
+		a !== e.connector && (e.connector = a, a && this.deliverKey(e, a));
+	}
+	async deliverKey(e, t) {
+		for (; this.attempt === e && e.connector === t;) try {
+			return await this.room.sendFileKey(t, e.id, e.fileKey), e.hasKey = !0, this.followRecorder();
+		} catch (t) {
+			if (jS.has(u(t).code)) return this.abandon(e, t);
+			await new Promise((e) => setTimeout(e, AS));
+		}
+	}
+	abandon(e, t) {
+		this.attempt === e && this.room.stopRecording().catch(() => void 0), this.finish(e, t);
+	}
+	finish(e, t) {
+		this.attempt === e && (this.attempt = null), e.fileKey.fill(0), e.reject(t);
+	}
 };
 // sdk/src/trackstats.ts
-function OS(e, t) {
+function FS(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -12673,7 +12747,7 @@ function OS(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function kS(e, t) {
+function IS(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -12682,15 +12756,15 @@ function kS(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var AS = [
+var LS = [
 	"microphone",
 	"camera",
 	"screen"
-], jS = 1e3;
-function MS(e, t = [...AS, "screen-audio"]) {
+], RS = 1e3;
+function zS(e, t = [...LS, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var NS = class {
+var BS = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -12699,45 +12773,45 @@ var NS = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: i, publishing: a } = this.parts;
-		MS(e, n ? ["screen"] : AS), dS(t, e === "microphone" ? "audio" : "video"), n && dS(n, "audio");
+		zS(e, n ? ["screen"] : LS), fS(t, e === "microphone" ? "audio" : "video"), n && fS(n, "audio");
 		for (let t of n ? [e, "screen-audio"] : [e]) if (!Je(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
 		let o = n ? [t, n] : [t];
 		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new l("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		MS(e, AS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		zS(e, LS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		MS(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		zS(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: i } = this.parts;
-		if (MS(t), n && !Je(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
+		if (zS(t), n && !Je(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
 		let a = this.subscribing.then(async () => {
-			this.subscriptions.set(ES(e, t), n), i.subscribe();
+			this.subscriptions.set(DS(e, t), n), i.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && i.peer && await i.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = a.catch(() => void 0), await a;
 	}
 	setVolume(e, t, n) {
-		if (MS(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(ES(e, t), n), this.parts.playback.applyVolumes();
+		if (zS(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(DS(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		MS(t);
+		zS(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = kS(n, r);
-		await new Promise((e) => setTimeout(e, jS));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? OS(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = IS(n, r);
+		await new Promise((e) => setTimeout(e, RS));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? FS(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Je(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(ES(e, t)) ?? this.parts.autoSubscribe;
+		let t = Je(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(DS(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	wantsAll() {
@@ -12773,11 +12847,11 @@ var NS = class {
 	}
 };
 // sdk/src/meeting.ts
-async function PS(e) {
-	let t = new FS(e);
+async function VS(e) {
+	let t = new HS(e);
 	return await t.join(), t;
 }
-var FS = class {
+var HS = class {
 	tracks;
 	data;
 	captions;
@@ -12795,25 +12869,26 @@ var FS = class {
 	pictures = /* @__PURE__ */ new Map();
 	wished;
 	server;
-	pass = "";
-	constructor({ server: e, token: t, name: n, microphone: r = !1, camera: i = !1, data: a = !1, autoSubscribe: o = !0, codec: s = "", encryption: c, askConsent: l = !1, identityFingerprint: u = "" }) {
-		this.wished = {
+	recorder;
+	pass;
+	constructor({ server: e, token: t, name: n, microphone: r = !1, camera: i = !1, data: a = !1, autoSubscribe: o = !0, codec: s = "", encryption: c, askConsent: l = !1, identityFingerprint: u = "", rejoinToken: d = "" }) {
+		this.pass = d, this.wished = {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: d, subscribe: f, dispatch: p } = Zy(En(n, "en"), Dn);
+		let { get: f, subscribe: p, dispatch: m } = Qy(Dn(n, "en"), On);
 		this.store = {
-			get: d,
-			subscribe: f,
-			dispatch: (e) => this.act(e, p)
-		}, p({
+			get: f,
+			subscribe: p,
+			dispatch: (e) => this.act(e, m)
+		}, m({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new pS((e) => void this.tracks.handleEnded(e));
-		let m = navigator.mediaCapabilities;
+		}), this.media = new mS((e) => void this.tracks.handleEnded(e));
+		let h = navigator.mediaCapabilities;
 		this.publishing = new et(this.store, this.media, {
 			codec: s,
-			scalability: Jy(s, m?.encodingInfo.bind(m)),
+			scalability: Yy(s, h?.encodingInfo.bind(h)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -12823,11 +12898,11 @@ var FS = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), ht(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new DS(this.speakers, this.store), this.stay = new Ky(this.store, this.publishing, this.sinks, {
+		}), ht(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new OS(this.speakers, this.store), this.stay = new qy(this.store, this.publishing, this.sinks, {
 			socket: Oe(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: uS(e, u),
+			identity: dS(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -12839,31 +12914,31 @@ var FS = class {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, Ay), this.tracks = new NS({
+		}, jy), this.tracks = new BS({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new Tb({
+		}), this.captions = new Eb({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.channels = new rx(this.store, this.stay, a), this.data = new Yb(this.channels), f((e) => {
-			this.draw(e), sb(e.screen === "meeting"), this.emit("change", this);
+		}), this.recorder = new PS(this.store, this.stay), this.channels = new ix(this.store, this.stay, a), this.data = new Xb(this.channels), p((e) => {
+			this.draw(e), cb(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new tb((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new nb((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
-		Xy(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
+		Zy(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(mS(this.server));
+			await this.stay.enter().catch(hS(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -12892,6 +12967,12 @@ var FS = class {
 	endMeeting() {
 		return this.stay.end();
 	}
+	startRecording(e) {
+		return this.recorder.start(e);
+	}
+	stopRecording() {
+		return this.recorder.stop();
+	}
 	on(e, t) {
 		let n = this.listeners.get(e) ?? /* @__PURE__ */ new Set();
 		return this.listeners.set(e, n.add(t)), () => n.delete(t);
@@ -12905,14 +12986,20 @@ var FS = class {
 	get permissions() {
 		return this.store.get().application?.permissions ?? null;
 	}
+	get isRecorded() {
+		return this.store.get().recording.active;
+	}
+	get rejoinToken() {
+		return this.pass;
+	}
 	get role() {
 		return this.store.get().role;
 	}
 	get participants() {
-		return _n(this.store.get());
+		return vn(this.store.get());
 	}
 	get people() {
-		return zn(this.store.get());
+		return Bn(this.store.get());
 	}
 	get knocks() {
 		return this.store.get().knocks;
@@ -12927,7 +13014,7 @@ var FS = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return LS(this.store.get());
+		return WS(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -12949,7 +13036,7 @@ var FS = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = IS(t, n), i = new Qy(e, (t) => {
+		let r = US(t, n), i = new $y(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -12957,7 +13044,7 @@ var FS = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Hn(this.store.get()), IS(e, t))?.track ?? null;
+		return this.find(Un(this.store.get()), US(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -12984,7 +13071,7 @@ var FS = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", LS(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", WS(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -13004,10 +13091,10 @@ var FS = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = Hn(e);
+		let t = Un(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show($y(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(eb(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -13021,35 +13108,35 @@ var FS = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: FS,
-	Tracks: NS,
-	DataExchange: Yb,
-	Captions: Tb
+	Meeting: HS,
+	Tracks: BS,
+	DataExchange: Xb,
+	Captions: Eb
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var IS = (e, t) => t === "screen" ? `${e}/screen` : e, LS = ({ link: e, media: t }) => ({
+var US = (e, t) => t === "screen" ? `${e}/screen` : e, WS = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function RS({ server: e, room: t, hostToken: n }) {
-	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(mS(e))).hostToken;
+async function GS({ server: e, room: t, hostToken: n }) {
+	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(hS(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var zS = {
+var KS = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, BS = 18e5, VS = class {
+}, qS = 18e5, JS = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < BS || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < qS || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -13064,8 +13151,8 @@ var zS = {
 			at: Date.now()
 		});
 	}
-}, HS = (e) => Math.min(6e4, 1e3 * e / 3);
-function US(e, t, n = globalThis) {
+}, YS = (e) => Math.min(6e4, 1e3 * e / 3);
+function XS(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -13077,7 +13164,7 @@ function US(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var WS = 100, GS = 20, KS = class {
+var ZS = 100, QS = 20, $S = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -13095,7 +13182,7 @@ var WS = 100, GS = 20, KS = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === WS) {
+		if (!this.collecting || this.collecting.uris.length === ZS) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -13105,7 +13192,7 @@ var WS = 100, GS = 20, KS = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, GS)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, QS)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -13114,15 +13201,15 @@ var WS = 100, GS = 20, KS = class {
 		}
 	}
 };
-function qS(e, t) {
-	let n = new KS(`kms://${e}/keys/`, async (e) => {
+function eC(e, t) {
+	let n = new $S(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function JS(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new KS(n, async (e) => {
+function tC(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new $S(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
 			resourceIds: C(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
@@ -13132,7 +13219,7 @@ function JS(e, t) {
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var YS = {
+var nC = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -13142,7 +13229,7 @@ var YS = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, XS = class {
+}, rC = class {
 	caller;
 	asking;
 	fetchKey;
@@ -13150,7 +13237,7 @@ var YS = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = JS(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = qS(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Ux({
+		this.caller = n, this.markDirect = tC(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = eC(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Wx({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -13163,13 +13250,13 @@ var YS = {
 		});
 	}
 	async createKeys(e, t) {
-		return tC(await this.ask("create", "/keys", {
+		return cC(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return nC((await this.ask("retrieve", e)).key);
+		return lC((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = w(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
@@ -13180,12 +13267,12 @@ var YS = {
 		};
 	}
 	async bindKey(e, t) {
-		return nC((await this.ask("update", e, { resourceUri: t })).key);
+		return lC((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...QS(t),
+			...aC(t),
 			more: !0
 		}));
 	}
@@ -13198,7 +13285,7 @@ var YS = {
 			after: t
 		} : n);
 		return {
-			...QS(r),
+			...aC(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -13206,7 +13293,7 @@ var YS = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return tC(await this.ask("retrieve", `${e}/keys`, t));
+		return cC(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -13248,13 +13335,13 @@ var YS = {
 	async runCommand(e) {
 		await this.ask("update", "/ping");
 		let t = await this.asking.ask({
-			requestId: Tl(),
+			requestId: El(),
 			method: "create",
 			uri: "/commands",
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new l(n, r);
-		return String(ZS(t).output);
+		return String(iC(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -13263,10 +13350,10 @@ var YS = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = QS(e), n = [...t.authorizations];
+		let t = aC(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = QS(e).authorizations;
-			if (n.push(...i), n.length > $S) throw new l("internal", `more than ${$S} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = aC(e).authorizations;
+			if (n.push(...i), n.length > oC) throw new l("internal", `more than ${oC} users`);
 			r = e.more && i.length > 0;
 		}
 		return {
@@ -13291,10 +13378,10 @@ var YS = {
 	}
 	async send(e) {
 		let t = {
-			requestId: Tl(),
+			requestId: El(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), ZS(await this.reach(t))) : ZS(n);
+		return n.status === 499 ? (this.asking.close(), iC(await this.reach(t))) : iC(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -13306,8 +13393,8 @@ var YS = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = C(await Cl(n, e.session.binding)), o = await e.ask({
-			requestId: Tl(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = C(await wl(n, e.session.binding)), o = await e.ask({
+			requestId: El(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -13319,23 +13406,23 @@ var YS = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", ZS(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", iC(o), this.shown = i;
 	}
 };
-function ZS(e) {
+function iC(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new l(i ?? YS[t] ?? "internal", n.slice(r.length));
+	throw new l(i ?? nC[t] ?? "internal", n.slice(r.length));
 }
-var QS = (e) => ({
-	...eC,
+var aC = (e) => ({
+	...sC,
 	...e.resource
-}), $S = 5e4, eC = {
+}), oC = 5e4, sC = {
 	keyUris: [],
 	authorizations: []
-}, tC = (e) => Promise.all((e.keys ?? []).map(nC));
-async function nC(e) {
+}, cC = (e) => Promise.all((e.keys ?? []).map(lC));
+async function lC(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -13343,7 +13430,7 @@ async function nC(e) {
 	};
 }
 // src/lib/account/pending.ts
-var rC = class {
+var uC = class {
 	host;
 	device = null;
 	reserved = null;
@@ -13355,10 +13442,10 @@ var rC = class {
 		return this.host.deviceName;
 	}
 	async reserveKey() {
-		return this.reserved ??= await bl(), this.reserved;
+		return this.reserved ??= await xl(), this.reserved;
 	}
 	async start() {
-		this.withheld = null, this.device = this.reserved ?? await bl(), await this.host.vault.put("signIn", this.device);
+		this.withheld = null, this.device = this.reserved ?? await xl(), await this.host.vault.put("signIn", this.device);
 	}
 	async post(e, t, n = !1) {
 		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new l("flow_expired");
@@ -13376,7 +13463,7 @@ var rC = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, iC = "/v1/session/wipe", aC = class {
+}, dC = "/v1/session/wipe", fC = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -13401,20 +13488,20 @@ var rC = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", iC, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", dC, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", iC, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", dC, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, oC = 1e4, sC = 2e3, cC = 6e5, lC = 1500, uC = /^\/api\/v1\/(?!messaging\/(?!phone))/, dC = class {
+}, pC = 1e4, mC = 2e3, hC = 6e5, gC = 1500, _C = /^\/api\/v1\/(?!messaging\/(?!phone))/, vC = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = zS;
+	state = KS;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -13427,10 +13514,10 @@ var rC = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new VS();
+	enrollment = new JS();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new aC({
+		this.with = e, this.wipe = new fC({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -13442,7 +13529,7 @@ var rC = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new rC({
+		}, this.pendingSignIn = new uC({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -13462,7 +13549,7 @@ var rC = class {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await bl(), r = {
+		let n = await xl(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -13479,7 +13566,7 @@ var rC = class {
 		}), t);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await bl(), r = {
+		let n = await xl(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -13549,7 +13636,7 @@ var rC = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await fC(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await yC(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -13560,18 +13647,18 @@ var rC = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await fC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => cS(w(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await yC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => lS(w(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !uC.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !_C.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
-			dpop: await wl(a, {
+			dpop: await Tl(a, {
 				method: e,
 				url: o,
 				token: i.cloudToken,
@@ -13581,13 +13668,13 @@ var rC = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + cC ? null : kl(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + hC ? null : Al(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return $x(await this.describeIssuerSource(e));
+		return eS(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return lS(await this.describeIssuerSource(e), t);
+		return uS(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -13600,7 +13687,7 @@ var rC = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < oC)) {
+		if (!(Date.now() - this.checked < pC)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -13618,7 +13705,7 @@ var rC = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < sC)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < mC)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -13655,7 +13742,7 @@ var rC = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new l("no_keys");
-		let r = new XS(aS(n), this.with.origin, t, this.with.connect);
+		let r = new rC(oS(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -13669,26 +13756,26 @@ var rC = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await rS(this.with.fetch);
+		let e = await iS(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new l("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await sS(t),
+				offered: await cS(t),
 				isPinned: !0
 			}
 		}), new l("identity_changed");
 		let i = await this.with.vault.get("trust");
-		this.known || this.trust(i ?? t), n === "matches" && i && oS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await sS(this.known) });
+		this.known || this.trust(i ?? t), n === "matches" && i && sS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await cS(this.known) });
 		let a = this.known;
-		return oS(a, t) || await this.doubt(await sS(a), t), this.show({ service: "there" }), a;
+		return sS(a, t) || await this.doubt(await cS(a), t), this.show({ service: "there" }), a;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await sS(t)
+			offered: await cS(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -13699,7 +13786,7 @@ var rC = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed || this.state.unverifiedService) throw new l("identity_changed");
-		return this.identity ??= new Jx(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new Yx(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -13715,7 +13802,7 @@ var rC = class {
 		}
 	}
 	async refreshIfReachable() {
-		let e = lC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = gC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
 			await Promise.race([this.fresh().catch(() => void 0), new Promise((n) => {
@@ -13734,7 +13821,7 @@ var rC = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof qx ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof Jx ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		}));
 	}
@@ -13750,18 +13837,18 @@ var rC = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (Kx(e.user.id)) return pC(await this.request("POST", "/v1/session/key", {
+		if (qx(e.user.id)) return bC(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return pC(await this.request("POST", a, {
+		return bC(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(pC(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(bC(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -13788,18 +13875,18 @@ var rC = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - HS(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - YS(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), oC), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), pC), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await Qx(e) : ""
+			fingerprint: e ? await $x(e) : ""
 		};
 	}
 	show(e) {
@@ -13808,8 +13895,8 @@ var rC = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, fC = (e) => Promise.all(e.map(async (e) => C(await ie(e))));
-function pC(e, t, n) {
+}, yC = (e) => Promise.all(e.map(async (e) => C(await ie(e))));
+function bC(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -13818,17 +13905,17 @@ function pC(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function mC(e, t, n = {}) {
+async function xC(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function hC(e) {
+function SC(e) {
 	return new TextDecoder().decode(w(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var gC = class {
+var CC = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -13836,8 +13923,8 @@ var gC = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !hC(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await mC(await this.host.keys(), "get-sign-in");
+		if (!e || !SC(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await xC(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => u(e).code);
@@ -13855,7 +13942,7 @@ var gC = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => mC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
+		if (!await this.useConfirmer((e) => xC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -13869,7 +13956,7 @@ var gC = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await mC(r, "get-sign-in")).waiting === 0) continue;
+				if ((await xC(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -13881,7 +13968,7 @@ var gC = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, _C = class {
+}, wC = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -13925,7 +14012,7 @@ var gC = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, vC = "/api/v1/messaging", yC = 65536, bC = 1e4, xC = 1e3, SC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), CC = (e) => e.slice(e.lastIndexOf("@") + 1), wC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, TC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), EC = 3e3, DC = 5e3, OC = (e, t) => `${e}/${t}`, kC = class {
+}, TC = "/api/v1/messaging", EC = 65536, DC = 1e4, OC = 1e3, kC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), AC = (e) => e.slice(e.lastIndexOf("@") + 1), jC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, MC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), NC = 3e3, PC = 5e3, FC = (e, t) => `${e}/${t}`, IC = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -13944,17 +14031,17 @@ var gC = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: OC(e, t),
+			key: FC(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < EC || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < NC || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(OC(e, t))?.keys() ?? []];
+		return [...this.typists.get(FC(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -13999,13 +14086,13 @@ var gC = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = OC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), DC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = FC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), PC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, AC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, jC = new Map(Object.entries({
+}, LC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, RC = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -14027,23 +14114,23 @@ var gC = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function MC(e) {
-	return [...e.normalize("NFKD").replace(AC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => jC.get(e) ?? e).join("").toLowerCase();
+function zC(e) {
+	return [...e.normalize("NFKD").replace(LC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => RC.get(e) ?? e).join("").toLowerCase();
 }
-function NC(e) {
+function BC(e) {
 	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !MC(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !zC(e);
 }
-var PC = class {
+var VC = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = MC(t);
+		let n = zC(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(MC(e))?.size ?? 0) > 1 || NC(e);
+		return (this.bearers.get(zC(e))?.size ?? 0) > 1 || BC(e);
 	}
-}, FC = 3e4, IC = 1e3, LC = 4e3, RC = 6, zC = /* @__PURE__ */ new Set([
+}, HC = 3e4, UC = 1e3, WC = 4e3, GC = 6, KC = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -14053,19 +14140,19 @@ var PC = class {
 	"browser_storage",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => u(e).code === t, BC = (e) => zC.has(u(e).code);
-function VC(e) {
-	return Math.min(200 * 2 ** e, LC) * (.5 + Math.random() / 2);
+]), Z = (e, t) => u(e).code === t, qC = (e) => KC.has(u(e).code);
+function JC(e) {
+	return Math.min(200 * 2 ** e, WC) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!BC(e) || t + 1 === RC) throw e;
-		await new Promise((e) => setTimeout(e, VC(t)));
+		if (!qC(e) || t + 1 === GC) throw e;
+		await new Promise((e) => setTimeout(e, JC(t)));
 	}
 }
-var HC = class {
+var YC = class {
 	backend;
 	nonce = "";
 	onOverdue;
@@ -14073,7 +14160,7 @@ var HC = class {
 		this.backend = e;
 	}
 	watchRequest(e) {
-		let t = setTimeout(() => this.onOverdue?.(), IC);
+		let t = setTimeout(() => this.onOverdue?.(), UC);
 		return e.finally(() => clearTimeout(t));
 	}
 	call(e, t, n) {
@@ -14091,8 +14178,8 @@ var HC = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + vC + t, {
-			signal: AbortSignal.timeout(FC),
+		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + TC + t, {
+			signal: AbortSignal.timeout(HC),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -14114,7 +14201,7 @@ var HC = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, vC + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, TC + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -14124,22 +14211,22 @@ var HC = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, UC = "@xmpp.invalid", WC = 256, GC = (e) => e.endsWith(UC);
-function KC(e) {
+}, XC = "@xmpp.invalid", ZC = 256, QC = (e) => e.endsWith(XC);
+function $C(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${UC}`;
-	return n.length > WC ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${XC}`;
+	return n.length > ZC ? "" : n;
 }
-function qC(e) {
+function ew(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return GC(e) && KC(t) === e ? t : "";
+		return QC(e) && $C(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function JC(e) {
+function tw(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -14147,17 +14234,17 @@ function JC(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var YC = 200, XC = 320, ZC = 16, QC = 5e3, $C = class {
+var nw = 200, rw = 320, iw = 16, aw = 5e3, ow = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new PC();
+	namesakes = new VC();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${CC(e.backend.account)}`;
+		this.services = e, this.suffix = `@${AC(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -14166,13 +14253,13 @@ var YC = 200, XC = 320, ZC = 16, QC = 5e3, $C = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= XC && !GC(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(qC).map((e) => ({
+		let t = e.filter((e) => e.length <= rw && !QC(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(ew).map((e) => ({
 			account: e,
-			name: qC(e),
+			name: ew(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += YC) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + YC)))));
+		for (let e = 0; e < t.length; e += nw) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + nw)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -14194,8 +14281,8 @@ var YC = 200, XC = 320, ZC = 16, QC = 5e3, $C = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += YC) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + YC)));
+		for (let e = 0; e < t.length; e += nw) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + nw)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -14203,13 +14290,13 @@ var YC = 200, XC = 320, ZC = 16, QC = 5e3, $C = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(CC)])].slice(0, ZC), n = (e) => t.indexOf(CC(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(AC)])].slice(0, iw), n = (e) => t.indexOf(AC(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, QC));
+			}, aw));
 		}
 	}
 	remember(e) {
@@ -14226,9 +14313,9 @@ var YC = 200, XC = 320, ZC = 16, QC = 5e3, $C = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, ew = 65535, tw = 4294967295, nw = 20, rw = 45, iw = 8, aw = 2056, ow;
-function sw(e, t) {
-	let n = ow ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, sw = 65535, cw = 4294967295, lw = 20, uw = 45, dw = 8, fw = 2056, pw;
+function mw(e, t) {
+	let n = pw ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -14236,7 +14323,7 @@ function sw(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function cw(e) {
+function hw(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -14246,7 +14333,7 @@ function cw(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* lw(e) {
+async function* gw(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -14254,41 +14341,41 @@ async function* lw(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* uw(e, t) {
-	let n = $(2, aw, iw, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
+async function* _w(e, t) {
+	let n = $(2, fw, dw, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = v(t.name), a = y($(4, 67324752), $(2, nw), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), a = y($(4, 67324752), $(2, lw), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield a;
 		let [o, s, c] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) o = sw(o, e), s += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = mw(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of lw(cw(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
-		if (Math.max(s, c) >= tw) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of gw(hw(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
+		if (Math.max(s, c) >= cw) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, o, c, s);
 		yield d;
-		let f = i >= tw ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? rw : nw;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, tw)), e, f)), i += a.length + c + d.length;
+		let f = i >= cw ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? uw : lw;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, cw)), e, f)), i += a.length + c + d.length;
 	}
-	yield* r, yield dw(r.length, r.reduce((e, t) => e + t.length, 0), i);
+	yield* r, yield vw(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
-function dw(e, t, n) {
-	let r = Math.min(e, ew), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, tw), Math.min(n, tw)), $(2, 0));
-	return e < ew && t < tw && n < tw ? i : y($(4, 101075792), $(8, 44), $(2, rw, rw), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function vw(e, t, n) {
+	let r = Math.min(e, sw), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, cw), Math.min(n, cw)), $(2, 0));
+	return e < sw && t < cw && n < cw ? i : y($(4, 101075792), $(8, 44), $(2, uw, uw), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var fw = 1, pw = "the content cannot be decrypted";
-function mw(e) {
+var yw = 1, bw = "the content cannot be decrypted";
+function xw(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var hw = (e) => e.length > 0 ? e : void 0;
-async function* gw(e, t = []) {
+var Sw = (e) => e.length > 0 ? e : void 0;
+async function* Cw(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var _w = class {
+var ww = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -14298,7 +14385,7 @@ var _w = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return cw(uw(this.listEntries(e, t), this.started));
+		return hw(_w(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -14326,7 +14413,7 @@ var _w = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: gw(a, n)
+					content: Cw(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -14336,7 +14423,7 @@ var _w = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: fw,
+			format: yw,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -14344,7 +14431,7 @@ var _w = class {
 		};
 		yield {
 			name: "export.json",
-			content: gw({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: Cw({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -14355,7 +14442,7 @@ var _w = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: o || void 0,
-				error: a ? pw : void 0
+				error: a ? bw : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (o && u(e).code === "forbidden") return [];
 				throw e;
@@ -14372,10 +14459,10 @@ var _w = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* lw(e.files.open(t));
+			yield* gw(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = u(e);
-			if (BC(e) || t === "unauthorized") throw e;
+			if (qC(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -14385,7 +14472,7 @@ var _w = class {
 		for (let e of [a, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${mw(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${xw(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -14405,14 +14492,14 @@ var _w = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: hw(f),
+			accounts: Sw(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: hw(h),
-			error: t.unreadable ? pw : void 0
+			files: Sw(h),
+			error: t.unreadable ? bw : void 0
 		};
 	}
-}, vw = class {
+}, Tw = class {
 	space;
 	transport;
 	report;
@@ -14473,7 +14560,7 @@ var _w = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function yw({ kms: e }, t, n) {
+async function Ew({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -14482,8 +14569,8 @@ async function yw({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/attachment.ts
-var bw = 2 ** 31, xw = 4 << 20, Sw = 12, Cw = 255, ww = (e) => Math.max(1, Math.ceil(e / xw));
-function Tw(e) {
+var Dw = 2 ** 31, Ow = 4 << 20, kw = 12, Aw = 255, jw = (e) => Math.max(1, Math.ceil(e / Ow));
+function Mw(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: re(t),
@@ -14491,68 +14578,68 @@ function Tw(e) {
 		size: e
 	};
 }
-function Ew(e = []) {
+function Nw(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function Dw(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Cw ? [
+function Pw(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Aw ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Ow = (e) => typeof e == "object" && e ? e : {}, kw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Aw(e) {
-	let { id: t, key: n, size: r } = Ow(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && kw(r, 0, bw) ? {
+var Fw = (e) => typeof e == "object" && e ? e : {}, Iw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function Lw(e) {
+	let { id: t, key: n, size: r } = Fw(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Iw(r, 0, Dw) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function jw(e) {
-	let [t, { width: n, height: r }] = [Aw(e), Ow(e)];
-	return t && t.size <= 524288 && kw(n, 1, 1024) && kw(r, 1, 1024) ? {
+function Rw(e) {
+	let [t, { width: n, height: r }] = [Lw(e), Fw(e)];
+	return t && t.size <= 524288 && Iw(n, 1, 1024) && Iw(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function Mw(e) {
+function zw(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Ow(e), [i, a] = [Aw(e), jw(r)];
+		let { name: t, type: n, preview: r } = Fw(e), [i, a] = [Lw(e), Rw(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: Dw(t),
+			name: Pw(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function Nw({ id: e, size: t }, n) {
+function Bw({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var Pw = ({ key: e }, t) => crypto.subtle.importKey("raw", w(e), "AES-GCM", !1, [t]);
-async function Fw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Sw));
+var Vw = ({ key: e }, t) => crypto.subtle.importKey("raw", w(e), "AES-GCM", !1, [t]);
+async function Hw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(kw));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Nw(e, t)
-	}, await Pw(e, "encrypt"), n)));
+		additionalData: Bw(e, t)
+	}, await Vw(e, "encrypt"), n)));
 }
-async function Iw(e, t, n) {
+async function Uw(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Sw),
-		additionalData: Nw(e, t)
-	}, i = await crypto.subtle.decrypt(r, await Pw(e, "decrypt"), n.subarray(Sw)).catch(() => null);
+		iv: n.subarray(0, kw),
+		additionalData: Bw(e, t)
+	}, i = await crypto.subtle.decrypt(r, await Vw(e, "decrypt"), n.subarray(kw)).catch(() => null);
 	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(i);
 }
 // src/lib/messaging/callcontent.ts
-function Lw(e) {
+function Ww(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -14560,17 +14647,17 @@ function Lw(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : SC(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : kC(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var Rw = "sotto messaging 1", zw = 128, Bw = 12, Vw = 16, Hw = 64;
-function Uw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Gw = "sotto messaging 1", Kw = 128, qw = 12, Jw = 16, Yw = 64;
+function Xw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		Rw,
+		Gw,
 		e,
 		t,
 		n,
@@ -14578,19 +14665,19 @@ function Uw({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function Ww(e) {
+function Zw(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${Rw} content`)
+		info: v(`${Gw} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function Gw(e) {
+async function Qw(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -14602,22 +14689,22 @@ async function Gw(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function Kw(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / zw) * zw).fill(32);
+function $w(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Kw) * Kw).fill(32);
 	return n.set(t), n;
 }
-function qw(e) {
-	return Bw + Kw(e).length + Vw;
+function eT(e) {
+	return qw + $w(e).length + Jw;
 }
-async function Jw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Bw)), i = await crypto.subtle.encrypt({
+async function tT(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(qw)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Uw(t)
-	}, e, Kw(n));
+		additionalData: Xw(t)
+	}, e, $w(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function Yw(e) {
+function nT(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -14626,54 +14713,54 @@ function Yw(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > Hw) return null;
+		if ("[{".includes(e) && ++r > Yw) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function Xw(e, t, n) {
+async function rT(e, t, n) {
 	try {
 		let r = w(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, Bw),
-			additionalData: Uw(t)
+			iv: r.subarray(0, qw),
+			additionalData: Xw(t)
 		};
-		return Yw(await crypto.subtle.decrypt(i, e, r.subarray(Bw)));
+		return nT(await crypto.subtle.decrypt(i, e, r.subarray(qw)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var Zw = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function Qw(e) {
+var iT = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function aT(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return Zw(t) && Zw(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return iT(t) && iT(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function $w({ sender: e, thread: t, sequence: n }, r, i) {
+function oT({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function eT(e, t) {
+function sT(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== $w(r, t, a) ? e : {
+	return !a || i !== oT(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var tT = 80, nT = 320, rT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function iT({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return rT(i) ? e === i && t === "message" && !n && !r : !rT(e);
+var cT = 80, lT = 320, uT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function dT({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return uT(i) ? e === i && t === "message" && !n && !r : !uT(e);
 }
-function aT(e, { userId: t, clientId: n = "" }) {
-	if (!e || !rT(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? nT : tT).join("") } : {};
+function fT(e, { userId: t, clientId: n = "" }) {
+	if (!e || !uT(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? lT : cT).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -14685,14 +14772,14 @@ function aT(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var oT = 32, sT = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function cT(e) {
+var pT = 32, mT = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function hT(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = Lw(e.call), a = Mw(e.files), o = Qw(e.quote), s = JC(e.undelivered);
+	let i = Ww(e.call), a = zw(e.files), o = aT(e.quote), s = tw(e.undelivered);
 	return {
 		text: t,
-		mentions: sT(n),
+		mentions: mT(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -14701,18 +14788,18 @@ function cT(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function lT(e) {
-	if (qw(e) > 65536) throw new l("too_large", `a message has at most ${yC} bytes of ciphertext`);
+function gT(e) {
+	if (eT(e) > 65536) throw new l("too_large", `a message has at most ${EC} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
 }
-function uT(e) {
+function _T(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function dT(e, t, n) {
+async function vT(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -14722,14 +14809,14 @@ async function dT(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: sT((await e.open({
-			...uT(n),
+		emoji: mT((await e.open({
+			..._T(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= oT && p.set(n, [...p.get(n) ?? [], e]);
-	let m = cT(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= pT && p.set(n, [...p.get(n) ?? [], e]);
+	let m = hT(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -14746,21 +14833,21 @@ async function dT(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && rT(s) && { webhook: d.webhook }
+		...d && uT(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function fT(e) {
+function yT(e) {
 	let { code: t, message: n } = u(e);
 	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
 }
 // src/lib/messaging/outbox.ts
-var pT = /* @__PURE__ */ new Set([
+var bT = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), mT = (e) => BC(e) || pT.has(u(e).code), hT = class {
+]), xT = (e) => qC(e) || bT.has(u(e).code), ST = class {
 	store;
 	submit;
 	changed;
@@ -14816,8 +14903,8 @@ var pT = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (mT(e)) throw e;
-				return this.store.setError(t, u(e).code, fT(e));
+				if (xT(e)) throw e;
+				return this.store.setError(t, u(e).code, yT(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -14832,9 +14919,9 @@ var pT = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, VC(t.failures++));
+		}, JC(t.failures++));
 	}
-}, gT = class {
+}, CT = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -14863,28 +14950,28 @@ var pT = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, _T = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), vT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", yT = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
-function bT(e) {
+}, wT = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), TT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", ET = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+function DT(e) {
 	let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
 	return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
 }
-function xT(e) {
+function OT(e) {
 	let t = 0;
 	for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
 	return String(t % 10);
 }
-var ST = 96, CT = 4, wT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", TT = RegExp(`(\\p{Script=Han})(${wT}?)`, "gu"), ET = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), DT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), OT = RegExp(`(?<=..)(?:${DT.join("|")})$`, "u");
-function kT(e) {
-	if (yT.test(e) || bT(e)) return "";
-	if (/\p{Nd}/u.test(e)) return xT(e.codePointAt(0));
+var kT = 96, AT = 4, jT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", MT = RegExp(`(\\p{Script=Han})(${jT}?)`, "gu"), NT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), PT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), FT = RegExp(`(?<=..)(?:${PT.join("|")})$`, "u");
+function IT(e) {
+	if (ET.test(e) || DT(e)) return "";
+	if (/\p{Nd}/u.test(e)) return OT(e.codePointAt(0));
 	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - ST)), _T.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - kT)), wT.get(t) ?? t.replace("ß", "ss");
 }
-var AT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, kT);
-function jT(e) {
+var LT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, IT);
+function RT(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : AT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : LT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -14892,12 +14979,12 @@ function jT(e) {
 		offsets: [...r, e.length]
 	};
 }
-function MT(e) {
-	let t = e.replace(OT, "");
-	return t.length >= CT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(TT)?.length ?? 0) < 2 ? t : t.replace(TT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${wT}?` : n);
+function zT(e) {
+	let t = e.replace(FT, "");
+	return t.length >= AT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(MT)?.length ?? 0) < 2 ? t : t.replace(MT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${jT}?` : n);
 }
 // src/lib/messaging/matches.ts
-var NT = `${[
+var BT = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -14906,12 +14993,12 @@ var NT = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, PT = `(?![${NT}])[\\p{L}\\p{Nd}]\\p{M}*`, FT = RegExp(`^${PT}`, "u"), IT = RegExp(`${PT}$`, "u"), LT = /[^][\p{M}\uff9e\uff9f]*/gu, RT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), zT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function BT(e, t) {
-	let n = t.map(RT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (FT.test(e) ? `(?<!${PT})` : "") + zT(e) + (IT.test(e) ? `(?!\\p{M}|${PT})` : ""));
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, VT = `(?![${BT}])[\\p{L}\\p{Nd}]\\p{M}*`, HT = RegExp(`^${VT}`, "u"), UT = RegExp(`${VT}$`, "u"), WT = /[^][\p{M}\uff9e\uff9f]*/gu, GT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), KT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function qT(e, t) {
+	let n = t.map(GT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (HT.test(e) ? `(?<!${VT})` : "") + KT(e) + (UT.test(e) ? `(?!\\p{M}|${VT})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(LT)) for (r += RT(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(WT)) for (r += GT(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -14926,55 +15013,55 @@ function BT(e, t) {
 	return a;
 }
 // src/lib/messaging/variants.ts
-var VT = 3, HT = /^(?:[stdm]|ll|re|ve|)$/, UT = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
-function WT(e) {
+var JT = 3, YT = /^(?:[stdm]|ll|re|ve|)$/, XT = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function ZT(e) {
 	let [t = "", ...n] = e.split("'"), r = n.join("'");
 	if (n.length > 0) return [
 		t.length > 1 && r !== "t" ? t : "",
 		r,
 		...n
-	].filter((e) => !HT.test(e));
+	].filter((e) => !YT.test(e));
 	let i = [e];
-	for (let e of ET) {
+	for (let e of NT) {
 		let t = i.at(-1);
-		t.startsWith(e) && t.length > VT && i.push(t.slice(e.length));
+		t.startsWith(e) && t.length > JT && i.push(t.slice(e.length));
 	}
 	return i.slice(1);
 }
-function GT(e) {
+function QT(e) {
 	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
-	return n === t ? [] : [AT(n)];
+	return n === t ? [] : [LT(n)];
 }
-function KT(e, t) {
-	let n = AT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(UT, "");
-	return GT(e).concat(r === n ? [] : r);
+function $T(e, t) {
+	let n = LT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(XT, "");
+	return QT(e).concat(r === n ? [] : r);
 }
 // src/lib/messaging/localquery.ts
-var qT = 3, JT = 7, YT = 4, XT = 7, ZT = `(?:(?![${NT}])[\\p{L}\\p{Nd}]\\p{M}*)`, QT = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", $T = new RegExp([
-	`([${NT}][${NT}\\p{Variation_Selector}\\u200b]*)`,
+var eE = 3, tE = 7, nE = 4, rE = 7, iE = `(?:(?![${BT}])[\\p{L}\\p{Nd}]\\p{M}*)`, aE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", oE = new RegExp([
+	`([${BT}][${BT}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${ZT}+(?:(?:['\\u2019]|${vT})+\\p{M}*${ZT}+)*`,
+	`${iE}+(?:(?:['\\u2019]|${TT})+\\p{M}*${iE}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${QT}(?:\\u200d${QT})*`
-].join("|"), "gu"), eE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, tE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, nE = (e) => [e.replace(tE, "$1"), ...Array.from(e.matchAll(tE), (e) => e[2])].join("\n"), rE = RegExp(`(?<=[${NT}])(?:[*\`]|~~)+(?=[${NT}])`, "gu"), iE = (e) => nE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(rE, ""), aE = (e) => AT(e.replaceAll(",", "")), oE = (e) => e.length >= JT && /^\d*[a-f][\da-f]*$/.test(e);
-function sE(e) {
-	return [...e.matchAll($T)].map(({ 0: e, 1: t, index: n }) => ({
+	`${aE}(?:\\u200d${aE})*`
+].join("|"), "gu"), sE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, cE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, lE = (e) => [e.replace(cE, "$1"), ...Array.from(e.matchAll(cE), (e) => e[2])].join("\n"), uE = RegExp(`(?<=[${BT}])(?:[*\`]|~~)+(?=[${BT}])`, "gu"), dE = (e) => lE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(uE, ""), fE = (e) => LT(e.replaceAll(",", "")), pE = (e) => e.length >= tE && /^\d*[a-f][\da-f]*$/.test(e);
+function mE(e) {
+	return [...e.matchAll(oE)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function cE(e, t) {
+function hE(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > YT) return [];
-		let c = s.map((e) => aE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < XT;
-		return l === c || u ? [] : [l, ...s.length > 1 ? WT(c.replaceAll("-", "")) : []].map((e) => ({
+		if (n = a + 1, i || s.length > nE) return [];
+		let c = s.map((e) => fE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < rE;
+		return l === c || u ? [] : [l, ...s.length > 1 ? ZT(c.replaceAll("-", "")) : []].map((e) => ({
 			written: e,
 			start: s[0].start,
 			end: r,
@@ -14982,56 +15069,56 @@ function cE(e, t) {
 		}));
 	});
 }
-function lE({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : DT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function gE({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : PT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function uE(e) {
+function _E(e) {
 	return e.split("\"").flatMap((e, t) => {
-		let n = [], r = sE(e);
+		let n = [], r = mE(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*",
-				substitutes: KT(a.written, e.slice(a.end))
+				substitutes: $T(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : lE(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : gE(a, s) || n.push([o]);
 		}
-		let i = cE(e, r);
+		let i = hE(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function dE(e, { exact: t, prefix: n }) {
-	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? JT : qT), i = (t) => t.startsWith(e) && (n || r && (oE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+function vE(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? tE : eE), i = (t) => t.startsWith(e) && (n || r && (pE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
 	return (n) => {
-		let r = aE(n);
+		let r = fE(n);
 		if ([
 			r,
-			...WT(r),
-			...GT(n)
+			...ZT(r),
+			...QT(n)
 		].some((t) => t === e || i(t))) return !0;
-		if (!r.includes(e) || oE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
-		let a = n.split(eE).map(aE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
+		if (!r.includes(e) || pE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(sE).map(fE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
 		return a.some((e, n) => !t && o(e) || i(a.slice(n).join("")));
 	};
 }
-function fE(e) {
-	let t = [aE(e.written), ...e.exact ? [] : e.substitutes].map((t) => dE(t, e));
+function yE(e) {
+	let t = [fE(e.written), ...e.exact ? [] : e.substitutes].map((t) => vE(t, e));
 	return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
 }
-function pE({ written: e, exact: t, prefix: n }, r, i) {
-	let a = jT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : MT(a)) + (i && !n ? "$" : ""), "gu");
+function bE({ written: e, exact: t, prefix: n }, r, i) {
+	let a = RT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : zT(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = jT(e.written);
+		let { folded: t, offsets: n } = RT(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function mE(e) {
-	let t = e.map((t, n) => t.isRun ? pE(t, n > 0, n < e.length - 1) : fE(t));
+function xE(e) {
+	let t = e.map((t, n) => t.isRun ? bE(t, n > 0, n < e.length - 1) : yE(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -15042,40 +15129,40 @@ function mE(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function hE({ terms: e, joined: t }, n, r) {
+function SE({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? aE(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(aE(e)));
+	let a = t ?? fE(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(fE(e)));
 }
-var gE = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, _E = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
-function vE(e) {
-	return iE(e).replace(/[“”„]/g, "\"").replace(gE, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+var CE = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, wE = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
+function TE(e) {
+	return dE(e).replace(/[“”„]/g, "\"").replace(CE, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
 }
-function yE(e) {
+function EE(e) {
 	let t = [[]];
 	for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
 	return t.map((e) => e.join(" "));
 }
-function bE(e) {
-	return e.map((e) => uE(e).map((e) => ({
+function DE(e) {
+	return e.map((e) => _E(e).map((e) => ({
 		...e,
-		findMatches: mE(e.terms)
+		findMatches: xE(e.terms)
 	}))).filter(({ length: e }) => e > 0);
 }
-function xE(e) {
-	let t = vE(e), n = bE(t.filter(_E)), r = bE(yE(t.filter((e) => !_E(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
+function OE(e) {
+	let t = TE(e), n = DE(t.filter(wE)), r = DE(EE(t.filter((e) => !wE(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let t = iE(e), a = sE(t), o = cE(t, a), s = (e) => {
-			let n = e.map((e) => e.findMatches(t, a).concat(hE(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+		let t = dE(e), a = mE(t), o = hE(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat(SE(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
 			return n.every((e) => e.length > 0) ? n.flat() : [];
 		}, c = [...new Set(r.flatMap(s))];
 		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
 // src/lib/messaging/threadloading.ts
-var SE = 20;
-async function CE(e) {
+var kE = 20;
+async function AE(e) {
 	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
 		space: e,
 		message: t
@@ -15083,31 +15170,31 @@ async function CE(e) {
 	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
 	let n = [];
 	for (let { space: e, message: r } of t) {
-		if (n.length === SE) break;
+		if (n.length === kE) break;
 		let t = e.timeline(r.sequence);
 		t.loaded || n.push(t.loadOlder());
 	}
 	await Promise.allSettled(n);
 }
 // src/lib/messaging/search.ts
-var wE = 1024, TE = 50;
-async function EE(e, t, n) {
+var jE = 1024, ME = 50;
+async function NE(e, t, n) {
 	let { text: r, limit: i = 20 } = n;
-	if (new TextEncoder().encode(r).length > wE) throw new l("too_large", `a query has at most ${wE} bytes`);
-	if (!Number.isInteger(i) || i < 1 || i > TE) throw new l("bad_request", `limit must be 1 to ${TE}`);
+	if (new TextEncoder().encode(r).length > jE) throw new l("too_large", `a query has at most ${jE} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > ME) throw new l("bad_request", `limit must be 1 to ${ME}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return OE(t, n, i);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return FE(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await DE(e, t, {
+		if ((await e.list()).includes("search")) return await PE(e, t, {
 			...n,
 			limit: i
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return OE(t, n, i);
+	return FE(t, n, i);
 }
-async function DE(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
+async function PE(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
 	let c = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -15131,9 +15218,9 @@ async function DE(e, t, { text: n, space: r, sender: i, before: a, limit: o, ali
 		...c.indexing && { indexing: !0 }
 	};
 }
-async function OE(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = xE(t.text), a = [], o = e.filter(({ id: e }) => !t.space || e === t.space);
-	await CE(o);
+async function FE(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = OE(t.text), a = [], o = e.filter(({ id: e }) => !t.space || e === t.space);
+	await AE(o);
 	for (let e of o) for (let n of e.listLoaded()) {
 		let { content: o, sender: s, created: c, webhook: l } = n;
 		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
@@ -15160,10 +15247,10 @@ async function OE(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var kE = 429e5, AE = {
+var IE = 429e5, LE = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, jE = class {
+}, RE = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -15178,7 +15265,7 @@ var kE = 429e5, AE = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = AE[e], s = this.channels.get(o) ?? this.createChannel(o);
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = LE[e], s = this.channels.get(o) ?? this.createChannel(o);
 		this.channels.set(o, s);
 		let c = () => {
 			this.channels.get(o) === s && this.channels.delete(o);
@@ -15187,8 +15274,8 @@ var kE = 429e5, AE = {
 		});
 		try {
 			let o = Date.now() - f;
-			if (o < 0 || o > kE) throw new l("stale_channel");
-			let s = Tl(), c = {
+			if (o < 0 || o > IE) throw new l("stale_channel");
+			let s = El(), c = {
 				scope: this.scope,
 				resource: u,
 				key: d,
@@ -15230,7 +15317,7 @@ var kE = 429e5, AE = {
 			createdAt: Date.now()
 		};
 	}
-}, ME = "/events", NE = 2e4, PE = 2500, FE = 3e4, IE = class {
+}, zE = "/events", BE = 2e4, VE = 2500, HE = 3e4, UE = class {
 	url;
 	transport;
 	listener;
@@ -15245,7 +15332,7 @@ var kE = 429e5, AE = {
 	failedProbes = 0;
 	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + vC + ME, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
+		this.url = e.replace(/^http/, "ws") + TC + zE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -15253,7 +15340,7 @@ var kE = 429e5, AE = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, this.lifetime = new AbortController(), Xy(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(NE, () => this.reconnectLater());
+		this.socket = e, this.lifetime = new AbortController(), Zy(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(BE, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -15269,7 +15356,7 @@ var kE = 429e5, AE = {
 	checkConnection() {
 		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
 			this.failedProbes++, this.reconnectLater();
-		}, Math.min(PE * 2 ** this.failedProbes, NE)), this.authenticate(null));
+		}, Math.min(VE * 2 ** this.failedProbes, BE)), this.authenticate(null));
 	}
 	cancelProbe() {
 		clearTimeout(this.probeTimer), this.probeTimer = void 0;
@@ -15278,12 +15365,12 @@ var kE = 429e5, AE = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(VC(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(JC(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(NE, () => this.reconnectLater()), this.askedAt = Date.now();
-		let n = await this.transport.authorize("GET", ME, e).catch(() => null);
+		this.schedule(BE, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", zE, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -15294,19 +15381,19 @@ var kE = 429e5, AE = {
 		}
 	}
 	handleEvent(e) {
-		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(VC(this.failures++), () => void this.authenticate({
+		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(JC(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, Date.now() - this.askedAt < PE / 2 && (this.failedProbes = 0), this.schedule(FE, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < VE / 2 && (this.failedProbes = 0), this.schedule(HE, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, LE = 2e3;
-function RE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, WE = 2e3;
+function GE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -15316,14 +15403,14 @@ function RE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function zE(e, t) {
+function KE(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function BE(e, t) {
+function qE(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -15332,7 +15419,7 @@ function BE(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var VE = class {
+var JE = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -15345,13 +15432,13 @@ var VE = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), LE);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), WE);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => BE(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => qE(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -15362,39 +15449,39 @@ var VE = class {
 	}
 };
 // src/lib/signals.ts
-function HE(e) {
+function YE(e) {
 	if (typeof AbortSignal.any == "function") return AbortSignal.any(e);
 	let t = new AbortController();
 	for (let n of e) n.aborted && t.abort(n.reason), n.addEventListener("abort", () => t.abort(n.reason), { signal: t.signal });
 	return t.signal;
 }
 // src/lib/messaging/chunks.ts
-var UE = 6e5;
-async function WE({ signal: e, waiting: t }, n) {
+var XE = 6e5;
+async function ZE({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(HE([e, AbortSignal.timeout(UE)]));
+		let r = await n(YE([e, AbortSignal.timeout(XE)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!BC(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, VC(r)));
+		if (!qC(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, JC(r)));
 	}
 	throw new l("cancelled");
 }
-var GE = class {
+var QE = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let i = `${this.path}/${e.id}`, { received: a } = await WE(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		let i = `${this.path}/${e.id}`, { received: a } = await ZE(n, () => this.transport.attempt("PUT", i, { size: e.size }));
 		for (let o = a;; o++) {
-			if (r?.(Math.min(e.size, o * xw)), o >= ww(e.size)) return;
-			let a = await t.slice(o * xw, (o + 1) * xw).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, o * Ow)), o >= jw(e.size)) return;
+			let a = await t.slice(o * Ow, (o + 1) * Ow).arrayBuffer().catch((e) => {
 				throw new l("file_unreadable", String(e));
-			}), s = await Fw(e, o, a);
-			await WE(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+			}), s = await Hw(e, o, a);
+			await ZE(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
 				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -15402,27 +15489,27 @@ var GE = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await WE(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await ZE(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new l("network", String(e));
 		}));
-		return Iw(e, t, new Uint8Array(r));
+		return Uw(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, KE = "image/jpeg", qE = 640, JE = .8, YE = 50 << 20;
-async function XE(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > YE) return null;
+}, $E = "image/jpeg", eD = 640, tD = .8, nD = 50 << 20;
+async function rD(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > nD) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, qE / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, eD / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: KE,
-				quality: JE
+				type: $E,
+				quality: tD
 			})
 		};
 	} catch {
@@ -15431,7 +15518,7 @@ async function XE(e) {
 		t?.close();
 	}
 }
-function ZE(e) {
+function iD(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -15450,7 +15537,7 @@ function ZE(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var QE = 3, $E = 20, eD = class extends EventTarget {
+var aD = 3, oD = 20, sD = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -15463,25 +15550,25 @@ var QE = 3, $E = 20, eD = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await Ww(await crypto.subtle.importKey("raw", w(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, QE);) {
+		let n = await Zw(await crypto.subtle.importKey("raw", w(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, aD);) {
 			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!i) return [];
-			let a = await Xw(n, {
+			let a = await rT(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, i), o = w(typeof a?.image == "string" ? a.image : ""), s = ZE(o);
+			}, i), o = w(typeof a?.image == "string" ? a.image : ""), s = iD(o);
 			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([o], { type: KE })), t = Number(a?.pages);
+			r.push(new Blob([o], { type: $E })), t = Number(a?.pages);
 		}
 		let [i] = this.cache.set(e.id, r).keys();
-		return i && this.cache.size > $E && this.cache.delete(i), r;
+		return i && this.cache.size > oD && this.cache.delete(i), r;
 	}
-}, tD = class {
+}, cD = class {
 	name;
 	size;
 	host;
@@ -15496,7 +15583,7 @@ var QE = 3, $E = 20, eD = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Dw(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = Pw(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -15536,10 +15623,10 @@ var QE = 3, $E = 20, eD = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > bw) throw new l("file_too_large", `a file has at most ${bw} bytes`);
-		let r = await this.storeFile(e), i = await XE(this.source);
+		if (this.size > Dw) throw new l("file_too_large", `a file has at most ${Dw} bytes`);
+		let r = await this.storeFile(e), i = await rD(this.source);
 		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Tw(i.image.size),
+			...Mw(i.image.size),
 			width: i.width,
 			height: i.height
 		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
@@ -15557,19 +15644,19 @@ var QE = 3, $E = 20, eD = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Tw(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = Mw(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, nD = "sotto.upload ", rD = 1728e5, iD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, lD = "sotto.upload ", uD = 1728e5, dD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function aD() {
+function fD() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(nD) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(lD) && localStorage.removeItem(e);
 	} catch {}
 }
-var oD = class {
+var pD = class {
 	backend;
 	writer;
 	resource;
@@ -15580,15 +15667,15 @@ var oD = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(nD))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(lD))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < rD)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < uD)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === iD(e) ? Aw(i) : null;
+					}, a.sealed), o = i?.source === dD(e) ? Lw(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -15602,9 +15689,9 @@ var oD = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: iD(t)
+					source: dD(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(nD + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(lD + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -15615,29 +15702,29 @@ var oD = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(nD + e);
+			localStorage.removeItem(lD + e);
 		} catch {}
 	}
-}, sD = 50, cD = 3e5, lD = class {
+}, mD = 50, hD = 3e5, gD = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new eD(t, r.id), this.host = {
+		this.documents = new sD(t, r.id), this.host = {
 			changed: n,
-			chunks: new GE(t, r.id),
-			log: new oD(e, i, wC(r)),
+			chunks: new QE(t, r.id),
+			log: new pD(e, i, jC(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new tD(this.host, e);
+		return new cD(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === ww(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === jw(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -15645,9 +15732,9 @@ var oD = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(cD) }), r = ZE(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(hD) }), r = iD(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-		let i = new Blob([n], { type: KE });
+		let i = new Blob([n], { type: $E });
 		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
@@ -15661,9 +15748,9 @@ var oD = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > sD && this.previews.delete(n);
+		n && this.previews.size > mD && this.previews.delete(n);
 	}
-}, uD = 64, dD = 1e6, fD = 6e4, pD = 16, mD = ({ kind: e }) => e === "joined" || e === "left", hD = class e {
+}, _D = 64, vD = 1e6, yD = 6e4, bD = 16, xD = ({ kind: e }) => e === "joined" || e === "left", SD = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -15690,7 +15777,7 @@ var oD = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 				}
-				e = n.length === uD && t < dD;
+				e = n.length === _D && t < vD;
 			}
 		}
 	}
@@ -15715,11 +15802,11 @@ var oD = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(mD);
+		let n = e.filter(xD);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!mD(e)) return e;
+			if (!xD(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -15730,8 +15817,8 @@ var oD = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += pD) {
-			let r = e.slice(n, n + pD), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += bD) {
+			let r = e.slice(n, n + bD), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -15747,16 +15834,16 @@ var oD = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= fD);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= yD);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, gD = {
+}, CD = {
 	added: [],
 	removed: []
-}, _D = 2592e6, vD = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < _D;
-async function yD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = vD(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return gD;
+}, wD = 2592e6, TD = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < wD;
+async function ED(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = TD(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return CD;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -15767,10 +15854,10 @@ async function yD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 	};
 }
 // src/lib/messaging/access.ts
-function bD({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function DD({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var xD = class {
+var OD = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -15791,7 +15878,7 @@ var xD = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: bD(r, e)
+				authorizations: DD(r, e)
 			};
 		}));
 	}
@@ -15811,11 +15898,11 @@ var xD = class {
 		}
 		return n;
 	}
-}, SD = 1e4;
-function CD({ authId: e }, t) {
+}, kD = 1e4;
+function AD({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var wD = class {
+var jD = class {
 	access;
 	services;
 	space;
@@ -15823,7 +15910,7 @@ var wD = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new xD(e, wC(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new OD(e, jC(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -15831,7 +15918,7 @@ var wD = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: wC(this.space),
+				resource: jC(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -15843,28 +15930,28 @@ var wD = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await yw(this.services.backend, wC(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await Ew(this.services.backend, jC(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < SD) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < kD) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(CC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = !t.peer && a > 1e3, s = () => o ? this.access.queryResource() : this.access.fetchResource(), c = await s(), u = t.domain === CC(r.account);
+		if (t.peer && ![t.peer, r.account].map(AC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = !t.peer && a > 1e3, s = () => o ? this.access.queryResource() : this.access.fetchResource(), c = await s(), u = t.domain === AC(r.account);
 		!t.peer && u && (o ? c.memberCount ?? Infinity : c.authorizations.length) > a && (await this.repairMembers(), c = await s());
 		let { authorizations: d, currentKeyUri: f = "" } = c;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes(CD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
-		if (c.services?.includes("xmpp") && !GC(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && d.some((e) => ![t.peer, r.account].includes(AD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
+		if (c.services?.includes("xmpp") && !QC(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: f,
 			epoch: i,
 			fetchedAt: e
 		}, this.current;
 	}
-}, TD = 200, ED = class {
+}, MD = 200, ND = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -15884,23 +15971,23 @@ var wD = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += TD) {
+		for (let n = 0;; n += MD) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: TD
+				count: MD
 			}));
 			for (let n of r) {
-				let r = CD(n, this.space);
-				if (e || CC(r) !== this.domain) t.push(r);
+				let r = AD(n, this.space);
+				if (e || AC(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < TD) return t;
+			if (r.length < MD) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: CD(e, this.space),
+			account: AD(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -15908,11 +15995,11 @@ var wD = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, DD = 200, OD = class {
+}, PD = 200, FD = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = gD;
+	disputes = CD;
 	services;
 	space;
 	writer;
@@ -15924,7 +16011,7 @@ var wD = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new ED(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new hD(e.backend.kms, wC(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new ND(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new SD(e.backend.kms, jC(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -15946,14 +16033,14 @@ var wD = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = CC(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => CC(t) !== e) ?? !1;
+		let e = AC(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => AC(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: CD(e, this.space),
+			account: AD(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -15972,9 +16059,9 @@ var wD = class {
 	}
 	async selectUnlisted(e) {
 		let t = /* @__PURE__ */ new Set();
-		for (let n = 0; n < e.length; n += DD) {
-			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + DD) });
-			for (let e of r) t.add(CD(e, this.space));
+		for (let n = 0; n < e.length; n += PD) {
+			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + PD) });
+			for (let e of r) t.add(AD(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -15984,11 +16071,11 @@ var wD = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
 		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && vD(n)) && await this.list(), this.checkedRestore = a;
+		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && TD(n)) && await this.list(), this.checkedRestore = a;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => CC(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => AC(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -16014,13 +16101,13 @@ var wD = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== CC(this.services.backend.account);
+		return this.space.domain !== AC(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new l("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => CC(e) === this.space.domain;
+		let t = (e) => AC(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -16036,7 +16123,7 @@ var wD = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await yw(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await Ew(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -16044,7 +16131,7 @@ var wD = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await yD(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await ED(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -16053,16 +16140,16 @@ var wD = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : gD;
+		}).catch(() => null) : CD;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, xC)
+			remove: f.slice(0, OC)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, xC)
+			add: p.slice(0, OC)
 		});
 	}
 	submitRepair(e) {
@@ -16070,19 +16157,19 @@ var wD = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += DD) await this.authorizeBatch(e, t.slice(n, n + DD));
+		for (let n = 0; n < t.length; n += PD) await this.authorizeBatch(e, t.slice(n, n + PD));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => CD(e, this.space))), a = t.length - i.size;
-		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${bC} members`);
-		await Q(() => this.services.backend.kms.authorize(wC(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => AD(e, this.space))), a = t.length - i.size;
+		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${DC} members`);
+		await Q(() => this.services.backend.kms.authorize(jC(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!BC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
+			if (!qC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -16097,19 +16184,19 @@ var wD = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: DD }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Kx(e.account) && CC(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: PD }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !qx(e.account) && AC(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function kD(e, t) {
+function ID(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function AD({ unread: e, read: t, sequence: n, mentioned: r }) {
+function LD({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -16123,7 +16210,7 @@ function AD({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function jD(e, t, n) {
+function RD(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -16131,8 +16218,8 @@ function jD(e, t, n) {
 		version: i.version
 	};
 }
-function MD(e, t, n) {
-	let r = AD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function zD(e, t, n) {
+	let r = LD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -16164,10 +16251,10 @@ function MD(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var ND = 300, PD = 3e4, FD = 2e3, ID = ({ sequence: e, updated: t }) => ({
+var BD = 300, VD = 3e4, HD = 2e3, UD = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), LD = class {
+}), WD = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -16185,10 +16272,10 @@ var ND = 300, PD = 3e4, FD = 2e3, ID = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = ID(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = UD(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= MD(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= zD(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -16222,7 +16309,7 @@ var ND = 300, PD = 3e4, FD = 2e3, ID = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, kD(this.marks.get(e), {
+		this.marks.set(e, ID(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -16244,13 +16331,13 @@ var ND = 300, PD = 3e4, FD = 2e3, ID = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < FD), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < HD), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), BC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), PD));
-			}), await new Promise((e) => setTimeout(e, ND)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), qC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), VD));
+			}), await new Promise((e) => setTimeout(e, BD)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c }) {
@@ -16259,7 +16346,7 @@ var ND = 300, PD = 3e4, FD = 2e3, ID = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(c)
 		}), a === l && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === l)) return;
-		let u = i === "text" && TC(o ?? [], l);
+		let u = i === "text" && MC(o ?? [], l);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -16268,10 +16355,10 @@ var ND = 300, PD = 3e4, FD = 2e3, ID = ({ sequence: e, updated: t }) => ({
 		}), u && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = ID(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(AD(e)) !== JSON.stringify(AD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = UD(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(LD(e)) !== JSON.stringify(LD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = ID(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = UD(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	joinThread(e, t) {
 		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
@@ -16285,7 +16372,7 @@ var ND = 300, PD = 3e4, FD = 2e3, ID = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : jD(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : RD(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -16325,7 +16412,7 @@ var ND = 300, PD = 3e4, FD = 2e3, ID = ({ sequence: e, updated: t }) => ({
 			this.isPerThread,
 			this.joinedThreads.size
 		]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = ID(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = UD(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
 		this.computed = null, t && t === JSON.stringify([
@@ -16339,7 +16426,7 @@ var ND = 300, PD = 3e4, FD = 2e3, ID = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function RD(e, t) {
+function GD(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -16347,7 +16434,7 @@ function RD(e, t) {
 	}
 	return n;
 }
-var zD = class {
+var KD = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -16374,20 +16461,20 @@ var zD = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[RD(this.known, e)];
+		let t = this.known[GD(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(RD(this.known, e), RD(this.known, t + 1));
+		return this.known.slice(GD(this.known, e), GD(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(RD(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(GD(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, RD(this.known, e + 1));
+		let t = this.known.splice(0, GD(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -16399,7 +16486,7 @@ var zD = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, BD = class {
+}, qD = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -16423,10 +16510,10 @@ var zD = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = wC(t), this.path = `/spaces/${t.id}`, this.reads = new LD(e, t), this.offline = new VE(t.id, e.backend.cache), this.writer = new wD(e, t, () => this.members.settleDepartures()), this.members = new OD(e, t, this.writer, () => this.state), this.files = new lD(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = jC(t), this.path = `/spaces/${t.id}`, this.reads = new WD(e, t), this.offline = new JE(t.id, e.backend.cache), this.writer = new jD(e, t, () => this.members.settleDepartures()), this.members = new FD(e, t, this.writer, () => this.state), this.files = new gD(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === CC(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === AC(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -16449,14 +16536,14 @@ var zD = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new zD((t) => this.history({
+		let t = this.timelines.get(e) ?? new KD((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => RE(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => GE(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -16467,14 +16554,14 @@ var zD = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => zE(t, e))).messages[0];
+		}), (t) => KE(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		lT(n);
+		gT(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -16496,7 +16583,7 @@ var zD = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(uT(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(_T(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -16552,7 +16639,7 @@ var zD = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Ew(n.files)
+			files: Nw(n.files)
 		}))());
 	}
 	async update(e) {
@@ -16627,14 +16714,14 @@ var zD = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => dT(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => vT(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: eT(e.content, this.id)
+			content: sT(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -16646,7 +16733,7 @@ var zD = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && TC(i, t) && (this.state = {
+			}), r === "text" && MC(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -16687,7 +16774,7 @@ var zD = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, VD = 6e4, HD = class {
+}, JD = 6e4, YD = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -16728,12 +16815,12 @@ var zD = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(VD, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(JD, ...e))), this.services.changed();
 	}
-}, UD = (e) => e.map((e) => ({
+}, XD = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), WD = class e {
+})), ZD = class e {
 	account;
 	directory;
 	outbox;
@@ -16762,15 +16849,15 @@ var zD = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new HC(e),
+			transport: new YC(e),
 			changed: t
-		}, this.channel = new jE(this.services), this.statuses = new HD(this.services), this.push = new gT(this.services.transport), this.directory = new $C(this.services), this.outbox = new hT(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new IE(e.origin, this.services.transport, {
+		}, this.channel = new RE(this.services), this.statuses = new YD(this.services), this.push = new CT(this.services.transport), this.directory = new ow(this.services), this.outbox = new ST(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new UE(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new kC(this.socket, t);
+		}), this.activity = new IC(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -16804,13 +16891,13 @@ var zD = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${bC} members`);
-		let r = t.slice(0, xC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
+		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${DC} members`);
+		let r = t.slice(0, OC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => yw(this.services.backend, o, "group"));
+		n && r.length === 1 && await Q(() => Ew(this.services.backend, o, "group"));
 		let c = await Q(() => a.seal({
 			purpose: "title",
 			resource: o,
@@ -16821,7 +16908,7 @@ var zD = class {
 			kind: "group",
 			moderated: n,
 			title: c,
-			members: UD(r)
+			members: XD(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -16833,15 +16920,15 @@ var zD = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => yw(this.services.backend, n, "direct")), this.register({
+		return await Q(() => Ew(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: UD([e])
+			members: XD([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		lT(n);
-		let r = Tl();
+		gT(n);
+		let r = El();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -16851,10 +16938,10 @@ var zD = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return EE(this.channel, this.spaces, e);
+		return NE(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new _w(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new ww(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -16898,8 +16985,8 @@ var zD = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!SC(e.id)) throw new l("sealed", "malformed space ID");
-		let n = new BD(this.services, e), r = new vw(n, this.isListed ? {
+		if (!kC(e.id)) throw new l("sealed", "malformed space ID");
+		let n = new qD(this.services, e), r = new Tw(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -16940,7 +17027,7 @@ var zD = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), VC(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), JC(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -16963,7 +17050,7 @@ var zD = class {
 			}
 		}
 	}
-}, GD = 4096, KD = class {
+}, QD = 4096, $D = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -16974,7 +17061,7 @@ var zD = class {
 		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await Jw(n, e, t)
+			data: await tT(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -16982,7 +17069,7 @@ var zD = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && aT(await Xw(r.key, n, t.data), r.origin);
+		return r && fT(await rT(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -16990,20 +17077,20 @@ var zD = class {
 		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
 		this.caches.set(a, o);
 		let s = o.get(r + t);
-		s || (o.size >= GD && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		s || (o.size >= QD && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await Ww(r ? await Gw(t) : t)
+			key: await Zw(r ? await Qw(t) : t)
 		})), o.set(r + t, s));
 		try {
 			let t = await s;
-			return t.resource === n && iT(e, t.origin) ? t : null;
+			return t.resource === n && dT(e, t.origin) ? t : null;
 		} catch (e) {
 			if (o.delete(r + t), ["forbidden", "bad_request"].includes(u(e).code)) return null;
 			throw e;
 		}
 	}
-}, qD = class {
+}, eO = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -17062,22 +17149,22 @@ var zD = class {
 			}), n;
 		});
 	}
-}, JD = 3e3, YD = /* @__PURE__ */ new Map();
-async function XD(e, t, n) {
+}, tO = 3e3, nO = /* @__PURE__ */ new Map();
+async function rO(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await pe(r);
-	t && await eO(o, a, t);
+	t && await sO(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: zS,
+		state: KS,
 		device: "",
 		client: null
-	}, l = new dC({
+	}, l = new vC({
 		origin: e,
 		vault: o,
 		deviceName: te(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => aD(),
+		eraseSiteData: async () => fD(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -17090,43 +17177,43 @@ async function XD(e, t, n) {
 		session: c
 	};
 }
-async function ZD({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await XD(o, i, a);
+async function iO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await rO(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new _C(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(mS(e));
+		await (n ? new wC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(hS(e));
 	}
-	await QD(s, r), u.device = u.state.device;
-	let d = await tO(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), US(() => void s.active()), d;
+	await aO(s, r), u.device = u.state.device;
+	let d = await cO(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), XS(() => void s.active()), d;
 }
-async function QD(e, t) {
-	let n = new gC(e.confirmationHost);
+async function aO(e, t) {
+	let n = new CC(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, JD));
+			await new Promise((e) => setTimeout(e, tO));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function $D({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = YD.get(n) ?? new gC((await XD(n)).agent.confirmationHost);
-	YD.set(n, r), await r.confirm(t);
+async function oO({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = nO.get(n) ?? new CC((await rO(n)).agent.confirmationHost);
+	nO.set(n, r), await r.confirm(t);
 }
-async function eO(e, t, n) {
-	let r = await e.get("trust") ?? await nS(t);
+async function sO(e, t, n) {
+	let r = await e.get("trust") ?? await rS(t);
 	if (!r) throw new l("no_accounts");
-	await e.put("trust", await tS(r, n));
+	await e.put("trust", await nS(r, n));
 }
-async function tO(e, t, n, r) {
-	return WD.start({
+async function cO(e, t, n, r) {
+	return ZD.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new KD(() => t.keys()),
-		outbox: new qD(n, r),
+		keyring: new $D(() => t.keys()),
+		outbox: new eO(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -17139,42 +17226,42 @@ async function tO(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function nO() {
+function lO() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function rO({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return iO(e, r, async (e) => e.signInWithKey(t, await El(n)));
+async function uO({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return dO(e, r, async (e) => e.signInWithKey(t, await Dl(n)));
 }
-async function iO(e, t, n) {
+async function dO(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ve();
-	t && await eO(a, i, t);
-	let o = null, s = new dC({
+	t && await sO(a, i, t);
+	let o = null, s = new vC({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: nO(),
+		alone: lO(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(mS(e)), o = await tO(r, s, a, nO());
+		await s.start(), await n(s).catch(hS(e)), o = await cO(r, s, a, lO());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function aO({ server: e, assertion: t, identityFingerprint: n }) {
-	return iO(e, n, async (e) => {
+function fO({ server: e, assertion: t, identityFingerprint: n }) {
+	return dO(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { l as Failure, FS as Meeting, c as SottoRoom, $D as confirmSignIn, rO as connectBot, ZD as connectMessaging, aO as connectSignedUser, Kx as isBot, PS as join, BT as locateMatches, RS as resetLinks };
+export { l as Failure, HS as Meeting, c as SottoRoom, oO as confirmSignIn, uO as connectBot, iO as connectMessaging, fO as connectSignedUser, qx as isBot, VS as join, qT as locateMatches, GS as resetLinks };

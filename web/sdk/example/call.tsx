@@ -1,31 +1,44 @@
-// A React component that holds an encrypted meeting while it is mounted.
+// An encrypted meeting in React. Nothing here is specific to a clinic.
 import { Meeting } from '@sotto-edge/sdk'
 import { useEffect, useReducer, useRef, useState } from 'react'
-import { fetchToken } from './token.js'
 
-export function Call({ server, name }: { server: string; name: string }) {
+/** Holds a meeting while the component is mounted, and renders it again on every change. */
+export function useMeeting(server: string, name: string, token: () => Promise<string>) {
   const [meeting, setMeeting] = useState<Meeting>()
   const [notice, setNotice] = useState('')
   const [, render] = useReducer((count) => count + 1, 0)
 
   useEffect(() => {
-    const token = () => fetchToken(name)
-    const next = new Meeting({ server, token, name, microphone: true, camera: true, data: true, encryption: 'required' })
+    const saved = `rejoin ${location.hash}`
+    const next = new Meeting({ server, token, name, microphone: true, camera: true, encryption: 'required', rejoinToken: sessionStorage.getItem(saved) ?? '' })
     next.on('change', render)
+    next.on('lobby', (state) => setNotice(state ? 'Please wait to be admitted.' : ''))
+    next.on('keyHolder', ({ name }) => setNotice(`${name} can see and hear this meeting.`))
     next.on('encryptionAlarm', ({ kind }) => setNotice(`Security alarm: ${kind}`))
-    next.data.on('wave', ({ from }) => setNotice(`${next.participants.find(({ id }) => id === from)?.name} waves`))
-    next.join().catch((error) => error.code === 'interrupted' || setNotice(error.message))
+    next.on('over', ({ over }) => {
+      if (over === 'left' || over === 'failed') return
+      setMeeting(undefined)
+      setNotice(over === 'replaced' ? 'This link was opened somewhere else.' : 'The visit is over.')
+    })
+    next.join().then(() => sessionStorage.setItem(saved, next.rejoinToken), (error) => error.code === 'interrupted' || setNotice(error.message))
     setMeeting(next)
     return () => next.leave()
-  }, [server, name])
+  }, [server, name, token])
 
+  return { meeting, notice, setNotice }
+}
+
+export function Call({ meeting, onError }: { meeting: Meeting; onError: (message: string) => void }) {
   return (
-    <main>
-      {meeting?.participants.map((row) => <Tile key={row.id} meeting={meeting} id={row.id} name={row.name} />)}
-      <p>Security code: {meeting?.encryption.code}</p>
-      <button onClick={() => meeting?.data.send('wave', '').catch((error) => setNotice(error.message))}>Wave</button>
-      <p role="status">{notice}</p>
-    </main>
+    <section onClick={() => meeting.soundOn()}>
+      {meeting.people.map((row) => <Tile key={row.id} meeting={meeting} id={row.id} name={row.name} />)}
+      <p>Security code: {meeting.encryption.code} {meeting.isRecorded && <strong>This visit is being recorded.</strong>}</p>
+      {meeting.chat.map((line) => <p key={line.id}>{line.name}: {line.text}</p>)}
+      <form action={(form) => meeting.say(String(form.get('text'))).catch((error: Error) => onError(error.message))}>
+        <label>Message <input name="text" required /></label>
+        <button>Send</button>
+      </form>
+    </section>
   )
 }
 
@@ -33,8 +46,8 @@ function Tile({ meeting, id, name }: { meeting: Meeting; id: string; name: strin
   const video = useRef<HTMLVideoElement>(null)
   useEffect(() => meeting.show(video.current!, id), [meeting, id])
   return (
-    <figure style={{ display: 'inline-block' }}>
-      <video ref={video} width={320} height={180} />
+    <figure>
+      <div><video ref={video} width={320} height={180} /></div>
       <figcaption>{name}</figcaption>
     </figure>
   )

@@ -1,6 +1,7 @@
-// The server entry. It imports only types, because a shared module would split the browser's bundle.
+// The server entry. It imports only types from the client, because a shared module would split the browser's bundle.
 
-import type { HTTPError, Meeting, Participant, ParticipantList, Permissions, Role, Source, Webhook } from '../../src/lib/wire';
+import type { HTTPError, Knocker, Meeting, Participant, ParticipantList, Permissions, RecordingVideo, Role, Source, Webhook } from '../../src/lib/wire';
+import { decryptVideo } from './videofile';
 
 /** The options of {@link Application}. */
 export interface ApplicationOptions {
@@ -22,6 +23,8 @@ export interface RoomOptions {
   guarded?: boolean;
   /** Starts with the waiting room on. */
   lobby?: boolean;
+  /** Gives those who join no earlier chat or polls. */
+  hideHistory?: boolean;
 }
 
 /** The result of {@link Application.createRoom}. */
@@ -50,6 +53,8 @@ export interface TokenOptions {
   permissions?: Permissions;
   /** From 1 to 86 400. Default: 300. */
   lifetimeSeconds?: number;
+  /** A join with this token ends the other sessions of its `subject` in the room. */
+  singleSession?: boolean;
 }
 
 /** Selects one participant by ID, or every session of one of your users. */
@@ -96,7 +101,7 @@ const allowValues = (...values: unknown[]): Rule => [values.join(' or '), (value
 const [sources, isSource] = allowValues('microphone', 'camera', 'screen', 'screen-audio');
 
 const roomRules: Record<keyof RoomOptions, Rule> = {
-  roomName: limitBytes(1, 256), encryption: allowValues('off', 'preferred', 'required'), zeroTrust: flag, guarded: flag, lobby: flag,
+  roomName: limitBytes(1, 256), encryption: allowValues('off', 'preferred', 'required'), zeroTrust: flag, guarded: flag, lobby: flag, hideHistory: flag,
 };
 const tokenRules: Record<keyof TokenOptions, Rule> = {
   room: ['the ID that createRoom returns', (value) => typeof value === 'string' && /^(\w{5}-){4}\w{6}$/.test(value)],
@@ -106,6 +111,7 @@ const tokenRules: Record<keyof TokenOptions, Rule> = {
   role: allowValues('participant', 'host', 'captioner'),
   permissions: ['an object', (value) => typeof value === 'object' && value !== null],
   lifetimeSeconds: ['1 to 86400', (value) => Number.isInteger(value) && Number(value) >= 1 && Number(value) <= 86_400],
+  singleSession: flag,
 };
 const permissionRules: Record<keyof Permissions, Rule> = {
   publish: [`a list of ${sources}`, (value) => Array.isArray(value) && value.every(isSource)], subscribe: flag, chat: flag, readChat: flag, data: flag,
@@ -126,6 +132,20 @@ function validateOptions(options: object, rules: Record<string, Rule>): void {
 function validateRoom(room: string): string {
   validateOptions({ room: room ?? '' }, tokenRules);
   return room;
+}
+
+/**
+ * Returns the secret that names and decrypts one recording. Store it, and give it to the host's page for
+ * `startRecording`. The appliance never gets more of it than the recording's ID.
+ */
+export function createRecordingKey(): string {
+  return `rk_${crypto.randomUUID()}.${encodeBase64Url(crypto.getRandomValues(new Uint8Array(32)))}`;
+}
+
+function parseRecordingKey(key: string): { path: string; fileKey: Uint8Array<ArrayBuffer> } {
+  const [, id, encoded] = /^rk_([0-9a-f-]{36})\.([\w-]{43})$/.exec(key) ?? [];
+  if (!id || !encoded) throw new TypeError('the key must be one from createRecordingKey');
+  return { path: `/application/recordings/${id}`, fileKey: decodeBase64(encoded.replaceAll('-', '+').replaceAll('_', '/')) };
 }
 
 /** An application with an API key. Its rooms admit only the tokens that it signs. */
@@ -155,6 +175,7 @@ export class Application {
   async signToken(options: TokenOptions): Promise<string> {
     validateOptions({ ...options, room: options.room ?? '' }, tokenRules);
     validateOptions(options.permissions ?? {}, permissionRules);
+    if (options.singleSession && !options.subject) throw new TypeError('option singleSession needs a subject');
     const { subject, lifetimeSeconds = 300, ...rest } = options;
     const iat = Date.now() / 1000; // the fraction orders a token and a removal within one second
     const claims = { ...rest, sub: subject, iss: this.#keyId, jti: crypto.randomUUID(), iat, exp: Math.floor(iat) + lifetimeSeconds };
@@ -168,6 +189,11 @@ export class Application {
   /** Lists the participants of a room's meeting; none if the room is empty. */
   async listParticipants(room: string): Promise<readonly Participant[]> {
     return (await this.#callApi<ParticipantList>('GET', `/meetings/${validateRoom(room)}/participants`)).participants;
+  }
+
+  /** Lists the users in a room's waiting room, longest waiting first. */
+  async listWaiting(room: string): Promise<readonly Knocker[]> {
+    return (await this.#callApi<ParticipantList>('GET', `/meetings/${validateRoom(room)}/participants`)).waiting ?? [];
   }
 
   /** Mutes a `source`, or else all audio, and resolves to the participants that it found. They can unmute themselves. */
@@ -197,6 +223,26 @@ export class Application {
     return this.#callApi('POST', `/rooms/${validateRoom(room)}/replace-link`);
   }
 
+  /** Resolves to the state of a recording's video. Rejects with `not_found` if none has started with the key. */
+  async getRecording(key: string): Promise<RecordingVideo> {
+    return this.#callApi('GET', parseRecordingKey(key).path);
+  }
+
+  /** Resolves to the decrypted MP4 file, in memory. Rejects with `conflict` until it is ready, and with `damaged` unless all of it is authentic. */
+  async downloadRecording(key: string): Promise<Blob> {
+    const { path, fileKey } = parseRecordingKey(key);
+    const response = await this.#send(`${path}/video`, {});
+    if (!response.ok) await readReply(response);
+    return decryptVideo(await response.blob(), fileKey).catch(() => {
+      throw new ServerError('damaged', 'the video is damaged, or the key is wrong');
+    });
+  }
+
+  /** Deletes a recording that has ended, and its video. */
+  async deleteRecording(key: string): Promise<void> {
+    await this.#callApi('DELETE', parseRecordingKey(key).path);
+  }
+
   /** Makes an HTTPS URL the one receiver of your rooms' events. The `secret` is the same for the same key and URL. */
   async setWebhook(url: string): Promise<Webhook & { secret: string }> {
     return this.#callApi('PUT', '/application/webhook', { url });
@@ -212,16 +258,21 @@ export class Application {
     await this.#callApi('DELETE', '/application/webhook');
   }
 
-  async #callApi<Reply>(method: string, path: string, body?: object): Promise<Reply> {
-    const response = await fetch(new URL(`/api/v1${path}`, this.#server), {
-      method, ...(body && { body: JSON.stringify(body) }), signal: AbortSignal.timeout(requestTimeoutMs),
-      headers: { authorization: `Bearer ${this.#keyId}.${this.#secret}`, 'content-type': 'application/json' },
-    });
-    const reply = await response.json().catch(() => null) as (Reply & Partial<HTTPError>) | null;
-    if (reply?.error) throw new ServerError(reply.error.code, [reply.error.message, reply.error.hint].filter(Boolean).join('; '));
-    if (!reply || !response.ok) throw new ServerError('unavailable', `the server answered with status ${response.status} and no result`);
-    return reply;
+  #send(path: string, request: RequestInit): Promise<Response> {
+    const headers = { authorization: `Bearer ${this.#keyId}.${this.#secret}`, 'content-type': 'application/json' };
+    return fetch(new URL(`/api/v1${path}`, this.#server), { ...request, headers });
   }
+
+  async #callApi<Reply>(method: string, path: string, body?: object): Promise<Reply> {
+    return readReply(await this.#send(path, { method, ...(body && { body: JSON.stringify(body) }), signal: AbortSignal.timeout(requestTimeoutMs) }));
+  }
+}
+
+async function readReply<Reply>(response: Response): Promise<Reply> {
+  const reply = await response.json().catch(() => null) as (Reply & Partial<HTTPError>) | null;
+  if (reply?.error) throw new ServerError(reply.error.code, [reply.error.message, reply.error.hint].filter(Boolean).join('; '));
+  if (!reply || !response.ok) throw new ServerError('unavailable', `the server answered with status ${response.status} and no result`);
+  return reply;
 }
 
 /**

@@ -152,3 +152,7 @@ for (const name of ['microphone', 'camera'] as const) {
 }
 
 if (globalThis.customElements && !customElements.get('sotto-room')) customElements.define('sotto-room', SottoRoom);
+
+declare global {
+  interface HTMLElementTagNameMap { 'sotto-room': SottoRoom }
+}

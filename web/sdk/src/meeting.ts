@@ -31,6 +31,7 @@ import { guestIdentity } from './identity';
 import { ApplicationMedia } from './media';
 import { explainFailure } from './origin';
 import { Playback } from './playback';
+import { Recording } from './recording';
 import { Tracks } from './tracks';
 
 /** Options for joining a meeting. */
@@ -77,6 +78,11 @@ export interface JoinOptions {
    * are then verified by that service only. Default: the service that the server names.
    */
   identityFingerprint?: string;
+  /**
+   * An earlier {@link Meeting.rejoinToken}, with which a user who was admitted passes the waiting room
+   * again after a reload.
+   */
+  rejoinToken?: string;
 }
 
 /** State of the signaling connection and of the media connection. */
@@ -164,13 +170,15 @@ export class Meeting {
   private readonly pictures = new Map<string, Shown>(); // by the keys of tiles
   private readonly wished: Pick<JoinOptions, 'microphone' | 'camera'>;
   private readonly server: string;
-  private pass = '';
+  private readonly recorder: Recording;
+  private pass: string;
 
   /** Creates a meeting without connecting. Add listeners, then call `join`. */
   constructor({
     server, token, name, microphone = false, camera = false, data = false, autoSubscribe = true,
-    codec = '', encryption, askConsent = false, identityFingerprint = '',
+    codec = '', encryption, askConsent = false, identityFingerprint = '', rejoinToken = '',
   }: JoinOptions) {
+    this.pass = rejoinToken;
     this.wished = { microphone, camera };
     this.server = server;
     const { get, subscribe, dispatch } = createStore<State, Action>(initialState(name, 'en'), reduce);
@@ -198,6 +206,7 @@ export class Meeting {
     }, untold);
     this.tracks = new Tracks({ store: this.store, room: this.stay, media: this.media, publishing: this.publishing, playback: this.sinks, autoSubscribe });
     this.captions = new Captions({ store: this.store, room: this.stay, publishing: this.publishing });
+    this.recorder = new Recording(this.store, this.stay);
     this.channels = new DataChannels(this.store, this.stay, data);
     this.data = new DataExchange(this.channels);
     subscribe((s) => {
@@ -261,6 +270,20 @@ export class Meeting {
     return this.stay.end();
   }
 
+  /**
+   * Hosts of an application's room only: records the encrypted meeting, as a video that only `key` decrypts.
+   * Your back end makes a new key for each recording, with `createRecordingKey`. Resolves once the recording
+   * runs. It never ends the encryption, and it ends when this host leaves.
+   */
+  startRecording(key: string): Promise<void> {
+    return this.recorder.start(key);
+  }
+
+  /** Hosts only: stops the recording. */
+  stopRecording(): Promise<void> {
+    return this.recorder.stop();
+  }
+
   /** Adds an event listener. Returns a function that removes it. */
   on<K extends keyof Events>(event: K, listener: (detail: Events[K]) => void): () => void {
     const all = this.listeners.get(event) ?? new Set();
@@ -274,6 +297,10 @@ export class Meeting {
   get room(): string { return this.store.get().room; }
   /** What an application's token allows the local participant; null with any other token. */
   get permissions(): Permissions | null { return this.store.get().application?.permissions ?? null; }
+  /** Whether the meeting is being recorded. Show it to every user. */
+  get isRecorded(): boolean { return this.store.get().recording.active; }
+  /** A secret that proves this user's admission; '' before it. Keep it in `sessionStorage` for the option of that name. */
+  get rejoinToken(): string { return this.pass; }
   /** Role of the local participant. */
   get role(): Role { return this.store.get().role; }
   /**

@@ -1053,6 +1053,10 @@ export interface Knocker {
   domain?: string;
   /** Whether the client is a signed-in user of the room's organization. A bot is not. */
   colleague?: boolean;
+  /** The user's ID in the application that signed the token. */
+  subject?: string;
+  /** Application-defined text from the token. */
+  metadata?: string;
 }
 
 /** EncryptionState is the state of end-to-end encryption in a meeting. */
@@ -2169,6 +2173,8 @@ export interface MeetingRequest {
   space?: string;
   /** Omit the new room from the account's list of rooms, because its link is never shared. */
   unlisted?: boolean;
+  /** Start with the history hidden: those who join get no earlier chat or polls. */
+  hideHistory?: boolean;
 }
 
 /** Meeting is the response to POST /api/v1/meetings. */
@@ -2206,6 +2212,8 @@ export interface TokenRequest {
   permissions?: Permissions;
   /** Lifetime of the token: 300 by default, and 86400 at most. Requires an API key. */
   lifetimeSeconds?: number;
+  /** A join with the token ends the subject's other sessions in the room. Requires a subject. */
+  singleSession?: boolean;
 }
 
 /** TokenReply is the response to POST /api/v1/meetings/{room}/token. */
@@ -2477,6 +2485,8 @@ export interface RoomEncryption {
  */
 export interface ParticipantList {
   participants: Participant[];
+  /** The clients in the lobby, longest waiting first. Only the response to GET has them. */
+  waiting?: Knocker[];
 }
 
 /** Webhook is an application's receiver of the events of its rooms. */
@@ -2490,6 +2500,20 @@ export interface Webhook {
   disabled?: boolean;
   /** Why the last delivery failed; omitted after a success. */
   lastError?: string;
+}
+
+/** RecordingVideo is the response to GET /api/v1/application/recordings/{id}. */
+export interface RecordingVideo {
+  /** One of recording, preparing, ready and failed. */
+  state: string;
+  /** Why it has failed, or is not being prepared yet. */
+  reason?: string;
+  /** What the video lacks. */
+  notes?: string[];
+  /** Length of the video in milliseconds. */
+  durationMs: number;
+  /** Size of the encrypted video. */
+  bytes: number;
 }
 
 /** HTTPError is the body of every HTTP response with status 400 or above. */

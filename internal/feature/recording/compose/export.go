@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/recording/videofile"
+	"github.com/sotto-edge/sotto/internal/format/videofile"
 	"github.com/sotto-edge/sotto/sfu/record"
 )
 

@@ -38,7 +38,7 @@ func Handle[In any](log *slog.Logger, call func(*http.Request, In) (any, error))
 		} else if out, err := call(r, in); err != nil {
 			WriteError(w, log, err)
 		} else {
-			writeJSON(w, http.StatusOK, out)
+			WriteJSON(w, http.StatusOK, out)
 		}
 	}
 }
@@ -68,10 +68,11 @@ func WriteError(w http.ResponseWriter, log *slog.Logger, err error) {
 		log.Error("request of a host failed", "err", err)
 		status, refusal = http.StatusInternalServerError, &wire.Error{Code: wire.Internal, Message: "internal error"}
 	}
-	writeJSON(w, status, wire.HTTPError{Error: *refusal})
+	WriteJSON(w, status, wire.HTTPError{Error: *refusal})
 }
 
-func writeJSON(w http.ResponseWriter, status int, body any) {
+// WriteJSON responds with a body that must not be cached.
+func WriteJSON(w http.ResponseWriter, status int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)

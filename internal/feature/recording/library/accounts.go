@@ -219,10 +219,7 @@ func (a accountAPI) create(c call, in createRequest) (any, error) {
 		return nil, err
 	}
 	return struct{}{}, a.update(c.Context(), func(tx *store.Tx) error {
-		if err := catalog.DeleteAbandoned(tx, time.Now()); err != nil {
-			return err
-		}
-		return catalog.CreateEntry(tx, catalog.Entry{ID: c.id, Owner: c.account, Room: in.Room, Created: time.Now(), KeyURI: in.Details.Key, Sealed: in.Details.Data})
+		return createEntry(tx, catalog.Entry{ID: c.id, Owner: c.account, Room: in.Room, Created: time.Now(), KeyURI: in.Details.Key, Sealed: in.Details.Data})
 	})
 }
 
@@ -460,11 +457,16 @@ func (a accountAPI) locateVideo(r *http.Request) (http.HandlerFunc, error) {
 		d, err = catalog.GetDirectory(tx, e.Video)
 		return err
 	})
+	return a.sendVideo(d), err
+}
+
+// sendVideo returns the handler for an encrypted video, on whichever node it is.
+func (a accountAPI) sendVideo(d catalog.Directory) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if a.readsLocally(d) {
 			a.storage.serveFile(w, r, d.ID, encryptedVideoName, binaryType)
 		} else {
 			a.peers.proxyVideo(w, r, Part{ID: d.ID, Node: d.Node}, "encrypted")
 		}
-	}, err
+	}
 }

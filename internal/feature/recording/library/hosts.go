@@ -97,6 +97,7 @@ func (l *Library) MountHostAPI(mux *http.ServeMux, signer *token.Signer, callers
 		handle("GET "+hostPath+"/{id}/"+format, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { h.download(w, r, format) }))
 	}
 	accountAPI{h}.mount(handle)
+	applicationAPI{accountAPI{h}}.mountApplication(func(pattern string, handler http.Handler) { mux.Handle(pattern, wrap(handler)) })
 }
 
 // getAccount returns the ID of the signed-in user, or "". No OAuth scope covers recordings.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
+	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -42,14 +43,27 @@ func (in *Intake) AttachRecording(ctx context.Context, id, room, account, part s
 }
 
 // AddConnectorKey stores the file key of an entry, encrypted to a connector. It returns
-// admin.ErrNotFound unless the account has created the entry for that room.
+// admin.ErrNotFound unless the account has created the entry for that room. An application keeps its
+// keys itself, and its entry is created here.
 func (in *Intake) AddConnectorKey(ctx context.Context, id, room, account, connector string, sealed []byte) error {
 	return in.update(ctx, func(tx *store.Tx) error {
+		if apptoken.IsOwner(account) && validEntryID().MatchString(id) {
+			if err := createEntry(tx, catalog.Entry{ID: id, Owner: account, Room: room, Created: time.Now()}); err != nil {
+				return err
+			}
+		}
 		if _, err := catalog.GetRegistered(tx, id, room, account); err != nil {
 			return err
 		}
 		return catalog.PutConnectorKey(tx, id, connector, sealed)
 	})
+}
+
+func createEntry(tx *store.Tx, e catalog.Entry) error {
+	if err := catalog.DeleteAbandoned(tx, e.Created); err != nil {
+		return err
+	}
+	return catalog.CreateEntry(tx, e)
 }
 
 // Wake has the library look at once for recordings that have ended and videos that it can make.

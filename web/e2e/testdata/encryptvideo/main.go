@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/feature/recording/videofile"
+	"github.com/sotto-edge/sotto/internal/format/videofile"
 )
 
 func main() {

@@ -260,6 +260,7 @@ export class Room {
   async ask<T extends RequestType>(type: T, fields: Fields<T>): Promise<ReplyTo[T]> {
     const channel = this.encryption?.text ?? this.plain;
     if (!channel) throw new Failure('session_gone');
+    if (type === 'record.start') return await this.requestRecording(fields as Fields<'record.start'>) as ReplyTo[T];
     const telephones = this.encryption?.telephones;
     const [admissions, lifetimeMs] = findAdmissions({ type, ...fields } as ClientRequest, this.store.get().knocks);
     for (const [id, kind] of admissions) telephones?.grant(id, performance.now(), lifetimeMs, kind);
@@ -367,14 +368,18 @@ export class Room {
 
   /** Host only. With `connectorOnly` it causes no fallback, and resolves to a reason if nothing is recorded. */
   async startRecording(connectorOnly: boolean): Promise<RecorderAbsence | undefined> {
+    return (await this.requestRecording({ connectorOnly })).declined;
+  }
+
+  private async requestRecording(fields: Fields<'record.start'>): Promise<ReplyTo['record.start']> {
     const consent = this.encryption?.consent;
     consent?.grant(performance.now());
-    const { declined } = await this.need().request('record.start', { connectorOnly }).catch((e: unknown) => {
+    const reply = await this.need().request('record.start', fields).catch((e: unknown) => {
       consent?.cancel();
       throw e;
     });
-    if (declined) consent?.cancel();
-    return declined;
+    if (reply.declined) consent?.cancel();
+    return reply;
   }
 
   /** Gives the file key of a recording to the recorder that this client has added. */

@@ -1,4 +1,4 @@
-import type { Participant, Permissions, Role, Source, Webhook } from '../../src/lib/wire.js';
+import type { Knocker, Participant, Permissions, RecordingVideo, Role, Source, Webhook } from '../../src/lib/wire.js';
 /** The options of {@link Application}. */
 export interface ApplicationOptions {
     /** The appliance's URL, such as `https://meet.example.org`. */
@@ -18,6 +18,8 @@ export interface RoomOptions {
     guarded?: boolean;
     /** Starts with the waiting room on. */
     lobby?: boolean;
+    /** Gives those who join no earlier chat or polls. */
+    hideHistory?: boolean;
 }
 /** The result of {@link Application.createRoom}. */
 export interface CreatedRoom {
@@ -44,6 +46,8 @@ export interface TokenOptions {
     permissions?: Permissions;
     /** From 1 to 86 400. Default: 300. */
     lifetimeSeconds?: number;
+    /** A join with this token ends the other sessions of its `subject` in the room. */
+    singleSession?: boolean;
 }
 /** Selects one participant by ID, or every session of one of your users. */
 export type ParticipantSelection = {
@@ -68,6 +72,11 @@ export declare class ServerError extends Error {
     readonly code: string;
     constructor(code: string, message: string);
 }
+/**
+ * Returns the secret that names and decrypts one recording. Store it, and give it to the host's page for
+ * `startRecording`. The appliance never gets more of it than the recording's ID.
+ */
+export declare function createRecordingKey(): string;
 /** An application with an API key. Its rooms admit only the tokens that it signs. */
 export declare class Application {
     #private;
@@ -78,6 +87,8 @@ export declare class Application {
     signToken(options: TokenOptions): Promise<string>;
     /** Lists the participants of a room's meeting; none if the room is empty. */
     listParticipants(room: string): Promise<readonly Participant[]>;
+    /** Lists the users in a room's waiting room, longest waiting first. */
+    listWaiting(room: string): Promise<readonly Knocker[]>;
     /** Mutes a `source`, or else all audio, and resolves to the participants that it found. They can unmute themselves. */
     muteParticipant(room: string, options: ParticipantSelection & {
         source?: Source;
@@ -90,6 +101,12 @@ export declare class Application {
     closeRoom(room: string): Promise<void>;
     /** Closes a room, and resolves to a new one with the same name and options. */
     replaceLink(room: string): Promise<CreatedRoom>;
+    /** Resolves to the state of a recording's video. Rejects with `not_found` if none has started with the key. */
+    getRecording(key: string): Promise<RecordingVideo>;
+    /** Resolves to the decrypted MP4 file, in memory. Rejects with `conflict` until it is ready, and with `damaged` unless all of it is authentic. */
+    downloadRecording(key: string): Promise<Blob>;
+    /** Deletes a recording that has ended, and its video. */
+    deleteRecording(key: string): Promise<void>;
     /** Makes an HTTPS URL the one receiver of your rooms' events. The `secret` is the same for the same key and URL. */
     setWebhook(url: string): Promise<Webhook & {
         secret: string;

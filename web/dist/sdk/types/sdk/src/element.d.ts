@@ -47,4 +47,9 @@ export declare class SottoRoom extends BaseElement {
     private setDevice;
     private handleMessage;
 }
+declare global {
+    interface HTMLElementTagNameMap {
+        'sotto-room': SottoRoom;
+    }
+}
 export {};

@@ -53,6 +53,11 @@ export interface JoinOptions {
      * are then verified by that service only. Default: the service that the server names.
      */
     identityFingerprint?: string;
+    /**
+     * An earlier {@link Meeting.rejoinToken}, with which a user who was admitted passes the waiting room
+     * again after a reload.
+     */
+    rejoinToken?: string;
 }
 /** State of the signaling connection and of the media connection. */
 export interface Connection {
@@ -142,9 +147,10 @@ export declare class Meeting {
     private readonly pictures;
     private readonly wished;
     private readonly server;
+    private readonly recorder;
     private pass;
     /** Creates a meeting without connecting. Add listeners, then call `join`. */
-    constructor({ server, token, name, microphone, camera, data, autoSubscribe, codec, encryption, askConsent, identityFingerprint, }: JoinOptions);
+    constructor({ server, token, name, microphone, camera, data, autoSubscribe, codec, encryption, askConsent, identityFingerprint, rejoinToken, }: JoinOptions);
     /**
      * Joins the meeting. Rejects with a {@link Failure} if the server or a host refuses or the
      * network fails; after an overload, its `retryAfterMs` says when to try again. May be called again after the meeting is over.
@@ -160,6 +166,14 @@ export declare class Meeting {
      * room stays open for later meetings.
      */
     endMeeting(): Promise<void>;
+    /**
+     * Hosts of an application's room only: records the encrypted meeting, as a video that only `key` decrypts.
+     * Your back end makes a new key for each recording, with `createRecordingKey`. Resolves once the recording
+     * runs. It never ends the encryption, and it ends when this host leaves.
+     */
+    startRecording(key: string): Promise<void>;
+    /** Hosts only: stops the recording. */
+    stopRecording(): Promise<void>;
     /** Adds an event listener. Returns a function that removes it. */
     on<K extends keyof Events>(event: K, listener: (detail: Events[K]) => void): () => void;
     /** ID of the local participant; '' before joining. */
@@ -168,6 +182,10 @@ export declare class Meeting {
     get room(): string;
     /** What an application's token allows the local participant; null with any other token. */
     get permissions(): Permissions | null;
+    /** Whether the meeting is being recorded. Show it to every user. */
+    get isRecorded(): boolean;
+    /** A secret that proves this user's admission; '' before it. Keep it in `sessionStorage` for the option of that name. */
+    get rejoinToken(): string;
     /** Role of the local participant. */
     get role(): Role;
     /**

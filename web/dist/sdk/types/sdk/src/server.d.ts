@@ -1,9 +1,10 @@
 /**
- * The back end of an application: creates and manages rooms, signs join tokens and verifies webhooks.
+ * The back end of an application: creates and manages rooms, signs join tokens, verifies webhooks
+ * and downloads recordings.
  * Never load it in a page, because it takes the API key.
  *
  * @packageDocumentation
  */
-export { Application, ServerError, verifyWebhook } from './application.js';
+export { Application, ServerError, createRecordingKey, verifyWebhook } from './application.js';
 export type { ApplicationOptions, CreatedRoom, ParticipantSelection, RoomOptions, TokenOptions, WebhookEvent } from './application.js';
-export type { Participant, Webhook } from '../../src/lib/wire.js';
+export type { Knocker, Participant, RecordingVideo, Webhook } from '../../src/lib/wire.js';

@@ -123,6 +123,7 @@ export declare class Room {
     moderate(action: HostAction, participant?: string, track?: string): Promise<void>;
     /** Host only. With `connectorOnly` it causes no fallback, and resolves to a reason if nothing is recorded. */
     startRecording(connectorOnly: boolean): Promise<RecorderAbsence | undefined>;
+    private requestRecording;
     /** Gives the file key of a recording to the recorder that this client has added. */
     sendFileKey(connector: string, recording: string, fileKey: Uint8Array): Promise<void>;
     stopRecording(): Promise<void>;

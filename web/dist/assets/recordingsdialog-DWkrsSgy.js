@@ -1,1 +1,0 @@
-import"./playerdialog-C14O3qVp.js";import{$n as e,xr as t,zr as n}from"./index-D-sv4X6v.js";import{n as r,t as i}from"./recordinglist-CESwDIQy.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?t(e,{name:`recordings`,title:n(`recordings.title`),onClose:()=>a.dialog(``),children:t(i,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,0 +1,83 @@
+// The page of the doctor and of the patients. The link's fragment tells the back end who it is.
+import type { Meeting } from '@sotto-edge/sdk'
+import { StrictMode, useEffect, useState } from 'react'
+import { createRoot } from 'react-dom/client'
+import { Call, useMeeting } from './call.js'
+
+interface User { server: string; name: string; isDoctor: boolean }
+interface Visit { id: string; name: string; link: string; isOver: boolean; isWaiting: boolean; videos: string[] }
+
+/** Throws on an error response, so that a rejoin tries again. */
+async function post(action: string, fields: object = {}): Promise<Response> {
+  const response = await fetch(`/api/${action}`, { method: 'POST', body: JSON.stringify({ secret: location.hash.slice(1), ...fields }) })
+  if (!response.ok) throw new Error(await response.text())
+  return response
+}
+
+const fetchToken = async (): Promise<string> => (await post('token')).json()
+
+function Clinic({ user }: { user: User }) {
+  const { meeting, notice, setNotice } = useMeeting(user.server, user.name, fetchToken)
+  return (
+    <main>
+      <h1>Clinic</h1>
+      <p role="status">{notice}</p>
+      {meeting?.me && <Call meeting={meeting} onError={setNotice} />}
+      {meeting && user.isDoctor && <Visits meeting={meeting} onError={setNotice} />}
+    </main>
+  )
+}
+
+function Visits({ meeting, onError }: { meeting: Meeting; onError: (message: string) => void }) {
+  const [visits, setVisits] = useState<Visit[]>([])
+  const run = (work: () => Promise<unknown>) => void work().catch((error: Error) => onError(error.message))
+
+  useEffect(() => {
+    const timer = setInterval(() => run(async () => setVisits(await (await post('visits')).json())), 1000)
+    return () => clearInterval(timer)
+  }, [])
+
+  const record = async (visit: string) => meeting.startRecording(await (await post('recording-key', { visit })).json())
+
+  async function end(visit: string) {
+    if (meeting.isRecorded) await meeting.stopRecording() // before the next patient comes in
+    await post('end', { visit })
+  }
+
+  async function download(visit: string, video: number) {
+    const href = URL.createObjectURL(await (await post('video', { visit, video })).blob())
+    Object.assign(document.createElement('a'), { href, download: 'visit.mp4' }).click()
+  }
+
+  return (
+    <section>
+      <h2>Visits</h2>
+      <ul>
+        {visits.map(({ id, name, link, isOver, isWaiting, videos }) => {
+          const knock = meeting.knocks.find(({ subject }) => subject === id)?.knock
+          const isPresent = meeting.people.some(({ subject }) => subject === id)
+          return (
+            <li key={id}>
+              {name}{isWaiting && ' is waiting'}
+              {!isOver && <a href={link} target="_blank">Link to mail</a>}
+              {knock && <button disabled={meeting.people.length > 1 || meeting.isRecorded} onClick={() => run(() => meeting.ask('admit', { knocks: [knock] }))}>Admit</button>}
+              {isPresent && !meeting.isRecorded && <button onClick={() => run(() => record(id))}>Record</button>}
+              {!isOver && <button onClick={() => run(() => end(id))}>End</button>}
+              {videos.map((state, i) => state && <button key={i} disabled={state !== 'ready'} onClick={() => run(() => download(id, i))}>Video: {state}</button>)}
+            </li>
+          )
+        })}
+      </ul>
+      <form action={(form) => run(() => post('schedule', { name: form.get('name') }))}>
+        <label>Patient <input name="name" required /></label>
+        <button>Schedule</button>
+      </form>
+    </section>
+  )
+}
+
+const root = createRoot(document.querySelector('#root')!)
+post('user').then(
+  async (response) => root.render(<StrictMode><Clinic user={await response.json()} /></StrictMode>),
+  (error: Error) => root.render(<p role="status">{error.message}</p>),
+)
