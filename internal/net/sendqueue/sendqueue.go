@@ -15,6 +15,7 @@ package sendqueue
 
 import (
 	"cmp"
+	"math"
 	"net"
 	"sync"
 	"time"
@@ -28,8 +29,14 @@ type Config struct {
 	Patience time.Duration
 }
 
-// maxIdleBuffer is the largest buffer that an empty queue keeps.
-const maxIdleBuffer = 32 << 10
+const (
+	// maxIdleBuffer is the largest buffer that an empty queue keeps.
+	maxIdleBuffer = 32 << 10
+	// maxBulkDelay is how long bulk frames may hold up others, at the rate that TCP has found.
+	maxBulkDelay = 200 * time.Millisecond
+	// checkInterval is the least time between two looks at the socket's backlog.
+	checkInterval = 50 * time.Millisecond
+)
 
 // Queue belongs to one stream, which is closed with it. It is safe for concurrent use.
 type Queue struct {
@@ -48,12 +55,15 @@ type Queue struct {
 	writing int  // bytes that the goroutine has taken; 0: there is no goroutine
 	corked  bool // Add is in the TLS layer
 	ended   bool
+
+	checkedAt time.Time // zero before LimitDelay
+	bulkRoom  int       // bytes that may be added until the next check
 }
 
 // New takes over writing to a stream.
 func New(conn net.Conn, cfg Config) *Queue {
 	cfg.Bytes, cfg.Patience = cmp.Or(cfg.Bytes, 256<<10), cmp.Or(cfg.Patience, 10*time.Second)
-	q := &Queue{cfg: cfg, conn: conn, out: conn, transport: findTransport(conn)}
+	q := &Queue{cfg: cfg, conn: conn, out: conn, transport: findTransport(conn), bulkRoom: math.MaxInt}
 	if q.idle.L = &q.mu; q.transport != nil {
 		q.out = q.transport.Conn
 	}
@@ -66,10 +76,14 @@ func New(conn net.Conn, cfg Config) *Queue {
 // EncryptsFrames reports whether a TLS connection is on a Transport, so that a Queue gives each frame a record.
 func EncryptsFrames(conn net.Conn) bool { return findTransport(conn) != nil }
 
-// LimitDelay keeps the socket from holding seconds of unsent data, which no priority applies to.
+// LimitDelay keeps the socket from holding seconds of unsent data, which no priority applies to. The slower
+// the link, the sooner bulk frames are dropped.
 func (q *Queue) LimitDelay() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
 	if q.socket != nil {
 		q.socket.limitUnsent(q.cfg.Bytes / 4)
+		q.checkedAt = time.Now()
 	}
 }
 
@@ -81,24 +95,32 @@ func (q *Queue) Put(parts ...[]byte) bool {
 
 // Add copies a frame that consists of parts. It returns false if there is no room, or the stream has ended.
 func (q *Queue) Add(bulk bool, parts ...[]byte) bool {
-	room := q.cfg.Bytes
-	if bulk {
-		room /= 2
-	}
+	size := 0
 	for _, p := range parts {
-		room -= len(p)
+		size += len(p)
 	}
 	if q.transport != nil {
-		return q.addRecord(room, parts)
+		return q.addRecord(bulk, size, parts)
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if !q.hasRoom(room) {
+	if !q.takeRoom(bulk, size) {
 		return false
 	}
 	for _, p := range parts {
 		q.waiting = append(q.waiting, p...)
 	}
+	return true
+}
+
+func (q *Queue) takeRoom(bulk bool, size int) bool {
+	if !bulk {
+		return q.hasRoom(q.cfg.Bytes - size)
+	}
+	if q.bulkRoom <= 0 || !q.hasRoom(q.cfg.Bytes/2-size) {
+		return false
+	}
+	q.bulkRoom -= size
 	return true
 }
 
@@ -108,6 +130,12 @@ func (q *Queue) hasRoom(limit int) bool { return !q.ended && len(q.waiting)+q.wr
 func (q *Queue) Flush() (deferred bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if !q.checkedAt.IsZero() && time.Since(q.checkedAt) >= checkInterval {
+		q.checkedAt, q.bulkRoom = time.Now(), math.MaxInt
+		if unsent, rate := q.socket.measureBacklog(); unsent > 0 {
+			q.bulkRoom = int(min(rate*maxBulkDelay.Seconds(), float64(q.cfg.Bytes))) - unsent - len(q.waiting) - q.writing
+		}
+	}
 	return q.flush()
 }
 

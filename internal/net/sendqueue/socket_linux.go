@@ -14,6 +14,8 @@ type socket struct {
 	send    func(fd uintptr) // bound once, so that writing does not allocate
 	data    []byte
 	written int
+	query   func(fd uintptr)
+	info    unix.TCPInfo
 }
 
 // findSocket looks through the wrappers that pass writes on unchanged, which they say with a method Unwrap.
@@ -24,7 +26,7 @@ func findSocket(conn net.Conn) *socket {
 	case *net.TCPConn:
 		if raw, err := c.SyscallConn(); err == nil {
 			s := &socket{raw: raw}
-			s.send = s.sendData
+			s.send, s.query = s.sendData, s.queryInfo
 			return s
 		}
 	}
@@ -51,4 +53,16 @@ func (s *socket) limitUnsent(bytes int) {
 	_ = s.raw.Control(func(fd uintptr) {
 		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes) // without it, a slow client only lags more
 	})
+}
+
+// measureBacklog returns the bytes that wait for the congestion window, and TCP's pacing rate. Both are 0 after an error.
+func (s *socket) measureBacklog() (unsent int, bytesPerSecond float64) {
+	s.info = unix.TCPInfo{}
+	_ = s.raw.Control(s.query)
+	return int(s.info.Notsent_bytes), float64(s.info.Pacing_rate)
+}
+
+func (s *socket) queryInfo(fd uintptr) {
+	size := uint32(unix.SizeofTCPInfo)
+	_, _, _ = unix.RawSyscall6(unix.SYS_GETSOCKOPT, fd, unix.IPPROTO_TCP, unix.TCP_INFO, uintptr(unsafe.Pointer(&s.info)), uintptr(unsafe.Pointer(&size)), 0)
 }

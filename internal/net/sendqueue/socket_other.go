@@ -12,3 +12,5 @@ func findSocket(net.Conn) *socket { return nil }
 func (*socket) tryWrite([]byte) int { return 0 }
 
 func (*socket) limitUnsent(int) {}
+
+func (*socket) measureBacklog() (unsent int, bytesPerSecond float64) { return 0, 0 }

@@ -57,12 +57,12 @@ func (t *Transport) Write(record []byte) (int, error) {
 	return len(record), nil
 }
 
-// addRecord is Add for a TLS connection, while at most limit bytes wait.
-func (q *Queue) addRecord(limit int, parts [][]byte) bool {
+// addRecord is Add for a TLS connection.
+func (q *Queue) addRecord(bulk bool, size int, parts [][]byte) bool {
 	q.sealing.Lock()
 	defer q.sealing.Unlock()
 	q.mu.Lock()
-	added := q.hasRoom(limit)
+	added := q.takeRoom(bulk, size)
 	q.corked = added
 	q.mu.Unlock()
 	if !added {
