@@ -51,14 +51,16 @@ type Command struct {
 	MaxDelay  time.Duration `default:"150ms" placeholder:"D" help:"Limit on the p99 delay from publisher to subscriber (default: 150ms)."`
 	Veth      bool          `help:"Reach the private appliance's media port over a veth pair instead of loopback (requires root)."`
 	ShedLoad  bool          `default:"true" negatable:"" help:"Keep the private appliance's overload protection on."`
-	Failover  bool          `help:"Load a node of a private cluster (requires PostgreSQL), and kill it at the last step at full quality."`
+	Failover  bool          `help:"Load a node of a private cluster over UDP (requires PostgreSQL), and kill it at the last step at full quality."`
 
 	loadtest.Flags
 }
 
-// applyDefaults serves programs that fill in only some of the fields.
+// applyDefaults serves programs that leave the shape of the load out. The command line always has a transport.
 func (c *Command) applyDefaults() {
-	c.Size, c.Cameras, c.Transport, c.Rate = cmp.Or(c.Size, 10), cmp.Or(c.Cameras, 10), cmp.Or(c.Transport, transportUDP), cmp.Or(c.Rate, 10)
+	if c.Transport == "" {
+		c.Size, c.Cameras, c.Transport, c.Rate = cmp.Or(c.Size, 10), cmp.Or(c.Cameras, 10), transportUDP, cmp.Or(c.Rate, 10)
+	}
 }
 
 // Validate checks the flags.

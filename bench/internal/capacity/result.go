@@ -199,7 +199,7 @@ func (r *result) listSummary() []string {
 	if n := len(r.Steps); n > 0 && r.Resource != "" && r.Resource != resourceGenerator {
 		lines = append(lines, fmt.Sprintf("The server's %s ran out: %s was in use in the last step.", r.Resource, formatShare(r.Steps[n-1].ResourceUsed)))
 	} else if n > 0 && r.Cores > 0 && (r.Limit == limitQuality || r.Limit == limitRefused) {
-		lines = append(lines, "The server had CPU time and uplink to spare in the last step. Check the network and the server's limits, or lower --rate.")
+		lines = append(lines, "The server had CPU time and uplink to spare in the last step. Check the network and the limits in [media] and [turn], such as max_participants and the quotas, or lower --rate.")
 	}
 	if r.Participants == 0 && len(r.Steps) > 0 {
 		advice := "Lower --start."
