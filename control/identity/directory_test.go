@@ -62,3 +62,46 @@ func TestDirectory(t *testing.T) {
 		expect("alice@"+domain, "Alice")
 	})
 }
+
+func TestNamesAreFoundAsTyped(t *testing.T) {
+	each(t, func(r *rig) {
+		alice := r.first()
+		for _, account := range [][2]string{
+			{"adrian.young", "Adrian Young"},
+			{"ian.young", "Ian Young"},
+			{"a1", "Ianthe Davis"},
+			{"a2", "Alice Davis"},
+			{"z1", "Ed Stone"},
+			{"e1", "José García"},
+			{"e2", "Okafor, Ngozi"},
+			{"e3", "Élodie LEFÈVRE"},
+			{"e4", "Mary Ann O’Neil"},
+			{"e5", "髙橋 健"},
+			{"e0", "Jose Garcia"},
+		} {
+			member, _ := r.join(alice, account[0])
+			r.do(member, http.MethodPut, "/v1/me", wire.Rename{Name: account[1]}, nil)
+		}
+		for search, want := range map[string]string{
+			"ian.young@" + domain: "Ian Young", "Ian Young": "Ian Young", "young ian": "Ian Young", "Ian": "Ian Young", "Ed": "Ed Stone",
+			"José García": "José García", "jose garcia": "Jose Garcia", "Ngozi Okafor": "Okafor, Ngozi", "lefevre elodie": "Élodie LEFÈVRE",
+			"Mary O'Neil": "Mary Ann O’Neil", "高橋": "髙橋 健", "高橋健": "髙橋 健",
+		} {
+			var best wire.Directory
+			if r.do(alice, http.MethodGet, "/v1/directory?limit=1&search="+url.QueryEscape(search), nil, &best); len(best.Entries) != 1 || best.Entries[0].Name != want {
+				r.Errorf("%q: the best match is %+v, want %s", search, best.Entries, want)
+			}
+			var list wire.Users
+			if r.do(alice, http.MethodGet, "/v1/users?order=match&limit=1&search="+url.QueryEscape(search), nil, &list); len(list.Users) != 1 || list.Users[0].Name != want {
+				r.Errorf("%q: the administrator's best match is %+v, want %s", search, list.Users, want)
+			}
+			if r.do(alice, http.MethodGet, "/v1/users?search="+url.QueryEscape(search), nil, &list); !slices.ContainsFunc(list.Users, func(u wire.User) bool { return u.Name == want }) {
+				r.Errorf("%q: the administrator's list lacks %s", search, want)
+			}
+		}
+		var page wire.Users
+		if r.do(alice, http.MethodGet, "/v1/users?limit=1&search=garcia&after=e0@"+domain, nil, &page); len(page.Users) != 1 || page.Users[0].Name != "José García" {
+			r.Errorf("the second page: %+v", page.Users)
+		}
+	})
+}

@@ -96,23 +96,34 @@ func (tx *Tx) Try(f func(*Tx) error) (failed, err error) {
 
 // All returns what scan makes of each row of a query. The rows are read before it returns: while a query is under way, a
 // connection of PostgreSQL does nothing else.
-func All[T any](tx *Tx, q Query, args []any, scan func(Row) (T, error)) (out []T, err error) {
-	if err := tx.ctx.Err(); err != nil {
-		return nil, err
-	}
-	rows, err := tx.on.query(tx.ctx, q, args)
+func All[T any](tx *Tx, q Query, args []any, scan func(Row) (T, error)) (out []T, _ error) {
+	err := Each(tx, q, args, func(row Row) (bool, error) {
+		v, err := scan(row)
+		out = append(out, v)
+		return true, err
+	})
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, rows.Close()) }()
-	for rows.Next() {
-		v, err := scan(rows)
-		if err != nil {
-			return nil, fmt.Errorf("store: scan: %w", err)
-		}
-		out = append(out, v)
+	return out, nil
+}
+
+// Each calls visit with the rows of a query until it returns false. visit must not use the transaction.
+func Each(tx *Tx, q Query, args []any, visit func(Row) (more bool, err error)) (err error) {
+	if err := tx.ctx.Err(); err != nil {
+		return err
 	}
-	return out, rows.Err()
+	rows, err := tx.on.query(tx.ctx, q, args)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	for more := true; more && rows.Next(); {
+		if more, err = visit(rows); err != nil {
+			return fmt.Errorf("store: scan: %w", err)
+		}
+	}
+	return rows.Err()
 }
 
 // Micros is how a point in time is stored: a BIGINT of microseconds since 1970, in UTC by nature. The two engines agree on

@@ -42,10 +42,11 @@ type (
 	userPage struct {
 		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
 		After        string `query:"after" maxLength:"254" doc:"Email address of the last account on the previous page."`
-		Search       string `query:"search" maxLength:"254" doc:"Substring of a name or email address."`
+		Search       string `query:"search" maxLength:"254" doc:"Words of a name or email address, or parts of them."`
 		State        string `query:"state" enum:"active,disabled"`
 		Role         string `query:"role" pattern:"^[a-z]{0,32}$" doc:"Only accounts with this role."`
 		Limit        int    `query:"limit" minimum:"1" maximum:"500" default:"100"`
+		Order        string `query:"order" enum:"email,match" doc:"match puts the best matches of search first, and has no further pages."`
 	}
 )
 
@@ -96,8 +97,12 @@ func (s *Users) listUsers(ctx context.Context, in *userPage) (wire.Users, error)
 	if err != nil {
 		return wire.Users{}, err
 	}
+	read := search.ReadUsers
+	if in.Order == "match" {
+		read = search.ReadBestUsers
+	}
 	return core.Read(ctx, s.core, func(tx *store.Tx) (wire.Users, error) {
-		return search.ReadUsers(tx, searchAccounts, in.Search, in.Limit, organisation, in.After, in.State, in.Role, "% "+in.Role+" %")
+		return read(tx, searchAccounts, in.Search, in.Limit, organisation, in.After, in.State, in.Role, "% "+in.Role+" %")
 	})
 }
 

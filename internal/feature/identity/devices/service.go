@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -38,7 +37,7 @@ type (
 	devicePage struct {
 		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
 		After        string `query:"after" maxLength:"320" doc:"The member next of the previous page."`
-		Search       string `query:"search" maxLength:"254" doc:"Substring of a user's name or email address."`
+		Search       string `query:"search" maxLength:"254" doc:"Words of a user's name or email address, or parts of them."`
 		Limit        int    `query:"limit" minimum:"1" maximum:"200" default:"100"`
 	}
 )
@@ -188,13 +187,15 @@ func (s *Service) listDevices(ctx context.Context, in *devicePage) (wire.UserDev
 	}
 	device, email, _ := strings.Cut(in.After, ":")
 	return core.Read(ctx, s.core, func(tx *store.Tx) (wire.UserDevices, error) {
-		args := slices.Concat([]any{organisation, organisation, email}, search.ToMatchArguments(in.Search), []any{email, device, in.Limit + 1})
-		found, err := store.All(tx, searchDevices, args, func(row store.Row) (d wire.UserDevice, err error) {
+		source := search.Source[wire.UserDevice]{SQL: searchDevices, Describe: func(d wire.UserDevice) (string, string) { return d.UserName, d.Email }}
+		source.Scan = func(row store.Row) (d wire.UserDevice, err error) {
 			var created, seen int64
 			err = row.Scan(&d.ID, &d.Name, &created, &seen, &d.User, &d.UserName, &d.Email, &d.Managed)
 			d.Created, d.Seen, d.Current = store.Time(created), store.Time(seen), d.ID == core.CallerOf(ctx).Device.ID
 			return d, err
-		})
+		}
+		q := search.ParseQuery(in.Search)
+		found, err := source.List(tx, q, in.Limit+1, organisation, organisation, email, q.Pattern, q.Pattern, email, device)
 		out := wire.UserDevices{Devices: append([]wire.UserDevice{}, found[:min(len(found), in.Limit)]...)}
 		if len(found) > in.Limit {
 			last := found[in.Limit-1]

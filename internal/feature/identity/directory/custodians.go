@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -97,16 +96,16 @@ func (d *Service) registerCustodians(api huma.API) {
 		func(ctx context.Context, in *eraseNameIn) (*route.Empty, error) { return nil, d.eraseName(ctx, in) })
 	huma.Register(api, route.Describe("search-custodians", http.MethodGet, "/v1/custodians", "Find active, disabled and deleted accounts (compliance officers)", officer, 200, 400),
 		func(ctx context.Context, in *struct {
-			Search string `query:"search" maxLength:"254" doc:"Substring of a name or email address."`
+			Search string `query:"search" maxLength:"254" doc:"Words of a name or email address, or parts of them."`
 			Limit  int    `query:"limit" minimum:"1" maximum:"100" default:"20"`
 		},
 		) (*route.Body[wire.Directory], error) {
 			if !input.IsStorable(in.Search) {
 				return nil, problem.New(http.StatusBadRequest, "search must be UTF-8 text", "")
 			}
-			args := append([]any{core.CallerOf(ctx).Account.Organisation}, search.ToMatchArguments(strings.TrimSpace(in.Search))...)
+			q := search.ParseQuery(in.Search)
 			return route.Respond(d.read(ctx, func(tx *store.Tx) ([]core.Account, error) {
-				return store.All(tx, searchCustodians, append(args, in.Limit), core.ScanAccount)
+				return search.NewAccountSource(searchCustodians).ListBest(tx, q, in.Limit, core.CallerOf(ctx).Account.Organisation, q.Pattern, q.Pattern)
 			}))
 		})
 }

@@ -6,13 +6,8 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"strings"
-	"unicode/utf8"
 
 	"github.com/danielgtaylor/huma/v2"
-	"golang.org/x/text/cases"
-	"golang.org/x/text/language"
-	"golang.org/x/text/unicode/norm"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
@@ -24,37 +19,19 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-var searchDirectory = core.Domain.Query(`SELECT ` + core.AccountColumns + ` FROM id_account WHERE organisation = ? AND state = 'active'
-	AND (email LIKE ? ESCAPE '\' OR ` + matchName + ` OR ` + matchName + ` OR ` + matchName + `) ORDER BY email LIMIT ? OFFSET ?`)
+// It reads few columns, because one letter matches most accounts.
+var searchDirectory = search.Source[core.Account]{
+	SQL: core.Domain.Query(`SELECT id, name, email FROM id_account WHERE organisation = ? AND state = 'active' AND ` + search.MatchAccount + ` ORDER BY email LIMIT ?`),
+	Scan: func(row store.Row) (a core.Account, err error) {
+		err = row.Scan(&a.ID, &a.Name, &a.Email)
+		return a, err
+	},
+	Describe: func(a core.Account) (string, string) { return a.Name, a.Email },
+}
+
+var findByAddress = core.Domain.Query(`SELECT ` + core.AccountColumns + ` FROM id_account WHERE organisation = ? AND state = 'active' AND email = ?`)
 
 var hasNamesake = core.Domain.Query(`SELECT EXISTS (SELECT 1 FROM id_account WHERE lower(name) = lower(?) AND organisation = ? AND id <> ?)`)
-
-const (
-	ideographicSpace = "\u3000"
-	matchName        = `? <> '' AND replace(replace(replace(lower(name), ' ', ''), '` + ideographicSpace + `', ''), '’', '''') LIKE lower(?) ESCAPE '\'`
-)
-
-// Names are compared without spaces, because Japanese names are written with and without one.
-var nameFolder = strings.NewReplacer(" ", "", ideographicSpace, "", "’", "'")
-
-// findAccounts returns the accounts whose address matches a LIKE pattern, or whose name contains a
-// spelling that is not empty.
-func findAccounts(tx *store.Tx, organisation, address string, spellings [3]string, limit, offset int) ([]core.Account, error) {
-	args := []any{organisation, address}
-	for _, name := range spellings {
-		args = append(args, name, search.ToSubstringPattern(nameFolder.Replace(name)))
-	}
-	return store.All(tx, searchDirectory, append(args, limit, offset), core.ScanAccount)
-}
-
-// listSpellings adds the text as typed and with capital initials if it is not ASCII, because
-// SQLite's lower() changes no other letters.
-func listSpellings(typed, folded string) [3]string {
-	if utf8.RuneCountInString(typed) == len(typed) {
-		return [3]string{folded}
-	}
-	return [3]string{folded, typed, cases.Title(language.Und).String(folded)}
-}
 
 // Service lets the members of an organisation find each other, and the accounts of peers.
 type Service struct {
@@ -68,9 +45,9 @@ func New(core *core.Core, peers Peers) *Service {
 }
 
 type directorySearch struct {
-	Search string `query:"search" maxLength:"254" doc:"Substring of a name or email address. With open sign-up, and for an account of a federated installation, a whole address."`
+	Search string `query:"search" maxLength:"254" doc:"Words of a name or email address, or parts of them. With open sign-up, and for an account of a federated installation, a whole address."`
 	Limit  int    `query:"limit" minimum:"1" maximum:"100" default:"20"`
-	Offset int    `query:"offset" minimum:"0" maximum:"1000000" doc:"The number of matches to skip, in the order of their addresses."`
+	Offset int    `query:"offset" minimum:"0" maximum:"1000000" doc:"The number of matches to skip. The best come first: an exact address, an exact name, whole words, and their beginnings."`
 }
 
 // Register adds the operations to the API.
@@ -102,12 +79,13 @@ func (d *Service) search(ctx context.Context, organisation, text string, limit, 
 		if err != nil {
 			return nil, err
 		}
-		typed := strings.TrimSpace(text)
-		folded := strings.ToLower(norm.NFKC.String(typed))
-		if rules.SignUp == policy.Open { // anyone can become a member, so members cannot list each other
-			return findAccounts(tx, organisation, search.EscapeLike.Replace(folded), [3]string{}, limit, offset)
+		var found []core.Account
+		if q := search.ParseQuery(text); rules.SignUp == policy.Open { // anyone can become a member, so members cannot list each other
+			found, err = store.All(tx, findByAddress, []any{organisation, q.Address()}, core.ScanAccount)
+		} else {
+			found, err = searchDirectory.ListBest(tx, q, offset+limit, organisation, q.Pattern, q.Pattern)
 		}
-		return findAccounts(tx, organisation, search.ToSubstringPattern(folded), listSpellings(typed, folded), limit, offset)
+		return found[min(offset, len(found)):], err
 	})
 }
 

@@ -71,14 +71,19 @@ func (d *Service) searchEverywhere(ctx context.Context, organisation, text strin
 	out, err := d.search(ctx, organisation, text, limit, offset)
 	email, mailDomain, invalid := input.ParseEmail(text)
 	peer := d.findPeer(organisation, mailDomain)
-	if err != nil || invalid != nil || peer == "" || offset > 0 || len(out.Entries) == limit {
+	if err != nil || invalid != nil || peer == "" || offset > 0 {
 		return out, err
 	}
 	found, err := d.askPeer(ctx, wire.PeerQuery{To: peer, Email: email})
 	if len(out.Entries) > 0 {
 		err = nil // an unreachable peer must not hide local accounts
 	}
-	out.Entries = append(out.Entries, found[:min(len(found), 1)]...)
+	at := 0 // an exact address comes before partial matches
+	if len(out.Entries) > 0 && out.Entries[0].Email == email {
+		at = 1
+	}
+	out.Entries = slices.Insert(out.Entries, at, found[:min(len(found), 1)]...)
+	out.Entries = out.Entries[:min(len(out.Entries), limit)]
 	return out, err
 }
 

@@ -3,7 +3,6 @@ package groups
 import (
 	"context"
 	"net/http"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -17,16 +16,15 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-// Short names come first, so that a whole name always finds its group.
 var searchDirectory = core.Domain.Query(`SELECT id, name, (SELECT count(*) FROM id_group_member WHERE group_id = id) FROM id_group
-	WHERE organisation = ? AND lower(name) LIKE lower(?) ESCAPE '\' AND (? OR id IN (SELECT group_id FROM id_group_member WHERE account = ?))
-	AND ` + status.IsFollowable + ` ORDER BY length(name), name LIMIT 20`)
+	WHERE organisation = ? AND ` + search.MatchName + ` AND (? OR id IN (SELECT group_id FROM id_group_member WHERE account = ?))
+	AND ` + status.IsFollowable + ` ORDER BY length(name), name LIMIT ?`)
 
 // registerDirectory lets a person choose the group that a space follows.
 func (g *Service) registerDirectory(api huma.API) {
 	huma.Register(api, route.Describe("search-directory-groups", http.MethodGet, "/v1/directory/groups", "Find up to 20 groups that a space can follow", route.Needs{Level: route.SignedIn}, 200, 400, 403),
 		func(ctx context.Context, in *struct {
-			Search string `query:"search" maxLength:"256" doc:"Substring of a name. With open sign-up, only your own groups are found."`
+			Search string `query:"search" maxLength:"256" doc:"Words of a name, or parts of them. With open sign-up, only your own groups are found."`
 		},
 		) (*route.Body[wire.Groups], error) {
 			caller := core.CallerOf(ctx)
@@ -50,10 +48,7 @@ func findGroups(tx *store.Tx, caller *core.Caller, text string) (wire.Groups, er
 		return wire.Groups{}, err
 	}
 	seesAll := rules.SignUp != policy.Open || caller.Roles().May(policy.SeeAccounts)
-	args := []any{caller.Account.Organisation, search.ToSubstringPattern(strings.TrimSpace(text)), seesAll, caller.Account.ID}
-	found, err := store.All(tx, searchDirectory, args, func(row store.Row) (g wire.Group, err error) {
-		err = row.Scan(&g.ID, &g.Name, &g.Members)
-		return g, err
-	})
+	q := search.ParseQuery(text)
+	found, err := newGroupSource(searchDirectory).ListBest(tx, q, 20, caller.Account.Organisation, q.Pattern, seesAll, caller.Account.ID)
 	return wire.Groups{Groups: append([]wire.Group{}, found...)}, err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"net/http"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -22,7 +21,7 @@ const selectMembers = `SELECT ` + core.AccountColumns + ` FROM id_account WHERE 
 
 var (
 	searchGroups = core.Domain.Query(`SELECT id, name, (SELECT count(*) FROM id_group_member WHERE group_id = id) FROM id_group
-		WHERE organisation = ? AND name > ? AND (lower(name) LIKE ? ESCAPE '\' OR lower(name) LIKE lower(?) ESCAPE '\') ORDER BY name LIMIT ?`)
+		WHERE organisation = ? AND name > ? AND ` + search.MatchName + ` ORDER BY name LIMIT ?`)
 	countMembersUpTo = core.Domain.Query(`SELECT count(*) FROM (SELECT 1 FROM id_group_member WHERE group_id = ? LIMIT ?) AS m`)
 	// A small group is read whole and sorted. A large one is found by walking the accounts in order.
 	searchSmallGroup = core.Domain.Query(selectMembers + `id IN (SELECT account FROM id_group_member WHERE group_id = ?)
@@ -41,13 +40,13 @@ type (
 	groupListPage struct {
 		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
 		After        string `query:"after" maxLength:"256" doc:"Name of the last group on the previous page."`
-		Search       string `query:"search" maxLength:"256" doc:"Substring of a name."`
+		Search       string `query:"search" maxLength:"256" doc:"Words of a name, or parts of them."`
 		Limit        int    `query:"limit" minimum:"1" maximum:"2000" doc:"Omitted: all groups."`
 	}
 	memberPage struct {
 		Group  string `path:"group" pattern:"^[a-z0-9_]{1,64}$"`
 		After  string `query:"after" maxLength:"254" doc:"Email address of the last account on the previous page."`
-		Search string `query:"search" maxLength:"254" doc:"Substring of a name or email address."`
+		Search string `query:"search" maxLength:"254" doc:"Words of a name or email address, or parts of them."`
 		Limit  int    `query:"limit" minimum:"1" maximum:"500" default:"100"`
 	}
 )
@@ -88,6 +87,17 @@ func (g *Service) registerLists(api huma.API) {
 		})
 }
 
+func newGroupSource(query store.Query) search.Source[wire.Group] {
+	return search.Source[wire.Group]{
+		SQL: query,
+		Scan: func(row store.Row) (g wire.Group, err error) {
+			err = row.Scan(&g.ID, &g.Name, &g.Members)
+			return g, err
+		},
+		Describe: func(g wire.Group) (string, string) { return g.Name, "" },
+	}
+}
+
 func (g *Service) listGroups(ctx context.Context, in *groupListPage) (wire.Groups, error) {
 	organisation, err := search.ResolveScope(ctx, in.Organisation, in.After, in.Search)
 	if err != nil {
@@ -98,11 +108,8 @@ func (g *Service) listGroups(ctx context.Context, in *groupListPage) (wire.Group
 		limit = math.MaxInt32
 	}
 	return core.Read(ctx, g.core, func(tx *store.Tx) (wire.Groups, error) {
-		args := []any{organisation, in.After, search.ToSubstringPattern(strings.ToLower(in.Search)), search.ToSubstringPattern(in.Search), limit}
-		found, err := store.All(tx, searchGroups, args, func(row store.Row) (g wire.Group, err error) {
-			err = row.Scan(&g.ID, &g.Name, &g.Members)
-			return g, err
-		})
+		q := search.ParseQuery(in.Search)
+		found, err := newGroupSource(searchGroups).List(tx, q, limit, organisation, in.After, q.Pattern)
 		return wire.Groups{Groups: append([]wire.Group{}, found...)}, err
 	})
 }

@@ -1,22 +1,17 @@
-// Package search holds the LIKE patterns and the account search that the lists of the identity
+// Package search holds the LIKE patterns and the search for names that the lists of the identity
 // service share.
 package search
 
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/input"
 	"github.com/sotto-edge/sotto/internal/store"
 )
-
-// MatchAccount takes the arguments from ToMatchArguments. The index id_account_search covers it.
-const MatchAccount = `(? = '' OR email LIKE ? ESCAPE '\' OR lower(name) LIKE ? ESCAPE '\' OR ? <> '' AND lower(name) LIKE lower(?) ESCAPE '\')`
 
 // CheckText refuses query parameters that the database cannot take.
 func CheckText(texts ...string) error {
@@ -31,17 +26,6 @@ func CheckText(texts ...string) error {
 // ToSubstringPattern returns the LIKE pattern for values that contain text.
 func ToSubstringPattern(text string) string { return "%" + EscapeLike.Replace(text) + "%" }
 
-// ToMatchArguments returns the arguments of MatchAccount. SQLite's lower() changes only ASCII letters,
-// so a text with other capitals is also matched as it was typed.
-func ToMatchArguments(text string) []any {
-	asTyped := ""
-	if strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII && unicode.ToLower(r) != r }) {
-		asTyped = ToSubstringPattern(text)
-	}
-	lowered := ToSubstringPattern(strings.ToLower(text))
-	return []any{text, lowered, lowered, asTyped, asTyped}
-}
-
 // ResolveScope validates the text parameters of a request, and returns its organisation.
 func ResolveScope(ctx context.Context, named string, texts ...string) (string, error) {
 	if err := CheckText(append(texts, named)...); err != nil {
@@ -50,10 +34,25 @@ func ResolveScope(ctx context.Context, named string, texts ...string) (string, e
 	return core.CallerOf(ctx).ResolveScope(named)
 }
 
+// NewAccountSource returns the source for a query of core.AccountColumns.
+func NewAccountSource(query store.Query) Source[core.Account] {
+	return Source[core.Account]{query, core.ScanAccount, func(a core.Account) (string, string) { return a.Name, a.Email }}
+}
+
 // ReadUsers runs a query for accounts whose parameters are args, those of MatchAccount, and the
 // limit.
 func ReadUsers(tx *store.Tx, query store.Query, search string, limit int, args ...any) (wire.Users, error) {
-	accounts, err := store.All(tx, query, slices.Concat(args, ToMatchArguments(search), []any{limit}), core.ScanAccount)
+	q := ParseQuery(search)
+	return toUsers(NewAccountSource(query).List(tx, q, limit, append(args, q.Pattern, q.Pattern)...))
+}
+
+// ReadBestUsers is ReadUsers with the best matches first.
+func ReadBestUsers(tx *store.Tx, query store.Query, search string, limit int, args ...any) (wire.Users, error) {
+	q := ParseQuery(search)
+	return toUsers(NewAccountSource(query).ListBest(tx, q, limit, append(args, q.Pattern, q.Pattern)...))
+}
+
+func toUsers(accounts []core.Account, err error) (wire.Users, error) {
 	out := wire.Users{Users: make([]wire.User, len(accounts))}
 	for i, a := range accounts {
 		out.Users[i] = a.ToUser()

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/spelling"
 )
 
 // Limits of an Expression.
@@ -38,7 +39,7 @@ type subject struct {
 func (e Expression) Match(text string) bool {
 	return e.matches == nil || e.matches(subject{
 		analyze: sync.OnceValue(func() Text { return Analyze(text) }),
-		fold:    sync.OnceValue(func() string { return foldSpelling(removeInnerMarkup(normalizeText(text))) }),
+		fold:    sync.OnceValue(func() string { return spelling.Fold(removeInnerMarkup(normalizeText(text))) }),
 	})
 }
 
@@ -57,7 +58,7 @@ func ParseExpression(text string) (Expression, error) {
 		return expression, nil
 	}
 	plain := strings.Join(splitRuns(normalizeText(text), func(r rune) bool {
-		return isWordRune(r) || isJapanese(r) || isUnsegmented(r) || isApostrophe(r) || isTransparent(r)
+		return isWordRune(r) || isJapanese(r) || isUnsegmented(r) || isApostrophe(r) || spelling.IsTransparent(r)
 	}), " ")
 	words := parseWords(plain)
 	if count := words.countWords(); count == 0 || count > maxOperands {
@@ -145,7 +146,7 @@ func (p *parser) parseOperand(depth int) (predicate, error) {
 
 // compileOperand returns a predicate that, without wildcards, matches everything that search does.
 func compileOperand(operand string) (predicate, error) {
-	query, folded, quoted := parseWords(operand), foldSpelling(strings.Trim(operand, `"`)), operand[0] == '"'
+	query, folded, quoted := parseWords(operand), spelling.Fold(strings.Trim(operand, `"`)), operand[0] == '"'
 	switch {
 	case strings.Count(operand, `"`) == 1:
 		return nil, errors.New("a quotation mark is not closed")

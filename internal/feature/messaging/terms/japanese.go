@@ -9,6 +9,8 @@ import (
 
 	"github.com/ikawaha/kagome-dict/ipa"
 	"github.com/ikawaha/kagome/v2/tokenizer"
+
+	"github.com/sotto-edge/sotto/internal/format/spelling"
 )
 
 const (
@@ -108,7 +110,7 @@ func (r *run) addMorpheme(t tokenizer.Token) {
 				(nominal || slices.ContainsFunc(word[i:], hasKanji))
 		}
 		if pos[0] == "動詞" || pos[0] == "形容詞" {
-			m.base = removeInnerOkurigana(foldText(base))
+			m.base = removeInnerOkurigana(spelling.FoldText(base))
 		}
 	}
 	isHonorific := pos[0] == "接頭詞" && strings.Contains("お ご 御", t.Surface)
@@ -241,7 +243,7 @@ func lookUpReading(word string) (reading string) {
 	if tokens := tokenizeRunes([]rune(word)); len(tokens) == 1 {
 		reading, _ = tokens[0].Reading()
 	}
-	return foldText(reading)
+	return spelling.FoldText(reading)
 }
 
 // listBaseSpellings returns a base form and, if it has one kanji, the words with the same reading and

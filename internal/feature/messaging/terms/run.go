@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/sotto-edge/sotto/internal/format/spelling"
 )
 
 // run is text whose words are not delimited by spaces. It is indexed by pairs of characters, and
@@ -34,7 +36,7 @@ func isUnsegmented(r rune) bool {
 func splitCharacters(text string) characters {
 	split := make(characters, 0, len(text)/3)
 	for i, r := range text {
-		if folded := foldRune(r); folded >= 0 {
+		if folded := spelling.FoldRune(r); folded >= 0 {
 			split = append(split, character{span: span{i, i + utf8.RuneLen(r)}, folded: folded})
 		}
 	}

@@ -16,11 +16,12 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/spelling"
 )
 
 // Version identifies the rules of analysis. An index of a lower version lacks terms, and must be rebuilt.
 //
-// Version 0 ends a word at a format character, and folds it with foldText. Texts and conditions also
+// Version 0 ends a word at a format character, and folds it with spelling.FoldText. Texts and conditions also
 // have its terms, so that during an upgrade each version can search the index of the other.
 const Version = 1
 
@@ -104,23 +105,23 @@ func splitTokens(text string, version int) Text {
 		switch {
 		case r == longVowel || unicode.IsMark(r):
 		case isJapanese(r):
-			size = measurePrefix(rest, func(r rune) bool { return isJapanese(r) || isIgnorable(r) })
+			size = measurePrefix(rest, func(r rune) bool { return isJapanese(r) || spelling.IsIgnorable(r) })
 			t.run = analyzeJapanese(rest[:size])
 		case isUnsegmented(r):
-			size = measurePrefix(rest, func(r rune) bool { return isUnsegmented(r) || isIgnorable(r) })
+			size = measurePrefix(rest, func(r rune) bool { return isUnsegmented(r) || spelling.IsIgnorable(r) })
 			t.run = &run{characters: splitCharacters(rest[:size])}
 		case isWordRune(r) && version == 0:
 			size = measureWord(rest, isApostrophe)
-			t.word = analyzeWord(rest[:size], foldText)
+			t.word = analyzeWord(rest[:size], spelling.FoldText)
 		case isWordRune(r):
-			size = measureWord(rest, func(r rune) bool { return isApostrophe(r) || isTransparent(r) })
+			size = measureWord(rest, func(r rune) bool { return isApostrophe(r) || spelling.IsTransparent(r) })
 			surface := rest[:size]
-			t.word = analyzeWord(surface, foldSpelling)
+			t.word = analyzeWord(surface, spelling.Fold)
 			t.addVariants(surface)
-			respelled = respelled || !isASCII(surface) && (t.folded != foldText(surface) || strings.ContainsFunc(surface, isTransparent))
+			respelled = respelled || !spelling.IsASCII(surface) && (t.folded != spelling.FoldText(surface) || strings.ContainsFunc(surface, spelling.IsTransparent))
 		case unicode.Is(unicode.So, r):
 			size = measureEmoji(rest)
-			t.folded = foldText(rest[:size])
+			t.folded = spelling.FoldText(rest[:size])
 			t.stem = t.folded
 		}
 		if t.span = (span{at, at + size}); t.run != nil || t.folded != "" {
@@ -179,7 +180,7 @@ func measureEmoji(text string) int {
 	for i, r := range text[first:] {
 		switch {
 		case i == 0 && isRegionalIndicator(previous) && isRegionalIndicator(r):
-		case isIgnorable(r) || r >= 0xe0020 && r <= 0xe007f:
+		case spelling.IsIgnorable(r) || r >= 0xe0020 && r <= 0xe007f:
 		case previous == joiner && unicode.IsSymbol(r):
 		default:
 			return first + i

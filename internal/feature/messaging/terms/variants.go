@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/spelling"
 )
 
 // minBareLength is the number of characters that must remain without a proclitic or leading zeros.
@@ -37,7 +38,7 @@ func listBareForms(folded string) (forms []string) {
 		}
 		return forms
 	}
-	if isASCII(folded) {
+	if spelling.IsASCII(folded) {
 		return nil
 	}
 	for _, proclitic := range proclitics {
@@ -51,10 +52,10 @@ func listBareForms(folded string) (forms []string) {
 
 // listDigraphForms returns mueller for Müller.
 func listDigraphForms(surface string) []string {
-	if isASCII(surface) || !strings.ContainsAny(surface, "äöüåøÄÖÜÅØ") {
+	if spelling.IsASCII(surface) || !strings.ContainsAny(surface, "äöüåøÄÖÜÅØ") {
 		return nil
 	}
-	return []string{foldSpelling(digraphs.Replace(strings.ToLower(surface)))}
+	return []string{spelling.Fold(digraphs.Replace(strings.ToLower(surface)))}
 }
 
 // addVariants adds the further spellings by which a word of a text is found.

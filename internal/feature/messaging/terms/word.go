@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
+	"github.com/sotto-edge/sotto/internal/format/spelling"
 )
 
 const (
@@ -64,7 +65,7 @@ func measureWord(text string, isInner func(rune) bool) int {
 }
 
 func newWord(folded string) word {
-	if isASCII(folded) {
+	if spelling.IsASCII(folded) {
 		return word{folded: folded, stem: cmp.Or(stemWord(folded), folded)}
 	}
 	return word{folded: folded, stem: folded}

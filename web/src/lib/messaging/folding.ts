@@ -1,4 +1,4 @@
-// Removes the differences of spelling that search ignores, as internal/feature/messaging/terms does.
+// Removes the differences of spelling that search ignores, as internal/format/spelling does.
 
 /** Traditional and variant kanji, each with its standard form. */
 export const kanjiVariants = `

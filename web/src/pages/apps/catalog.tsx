@@ -1,6 +1,7 @@
 // The apps that the organization allows, and the actions that start using one.
 
 import type { VNode } from 'preact';
+import { matchesQuery } from '../../lib/namesearch';
 import { useState } from 'preact/hooks';
 import { Button } from '../../ui/components/button';
 import { FormDialog } from '../../ui/components/dialog';
@@ -10,7 +11,7 @@ import { Icon } from '../../ui/components/icon';
 import { useQuery } from '../../ui/components/query';
 import { a } from '../../ui/text/apps';
 import { m } from '../../ui/text/messaging';
-import { matchesQuery, titleOf } from '../messages/people/names';
+import { titleOf } from '../messages/people/names';
 import { canManageMembers } from '../messages/permissions';
 import { pathOfSpace } from '../messages/route';
 import { listApps } from './api';

@@ -1,6 +1,7 @@
 // Recognizes the mentions that are typed without choosing a suggestion.
 
 import type { Person } from '../../lib/messaging/directory';
+import { foldSpelling } from '../../lib/messaging/folding';
 import { mentionAll, mentionHere } from '../../lib/messaging/wire';
 
 export type Mentionable = Pick<Person, 'account' | 'name'>;
@@ -21,11 +22,12 @@ const compound = /^(?:\p{sc=Han}(?![\u69d8\u6bbf\u541b\u6c0f])\p{sc=Han}|[\p{sc=
 
 const groups = new Map([['all', mentionAll], ['channel', mentionAll], ['here', mentionHere]]);
 
-export const foldName = (name: string): string => name.normalize('NFKC').toLowerCase().replaceAll('’', "'").replace(spaceInJapanese, '');
+const normalizeName = (name: string): string => name.normalize('NFKC').toLowerCase().replace(spaceInJapanese, '');
+const foldName = (name: string): string => foldSpelling(normalizeName(name));
 
 export const isGroupMention = (account: string): boolean => account === mentionAll || account === mentionHere;
 
-/** Matches regardless of case, of character width, of the kind of apostrophe, and of the space in a Japanese name. */
+/** Folds names as search does, and ignores the space in a Japanese name. A name that is spelled as typed wins. */
 export class NameMatcher {
   private readonly members = new Map<string, Mentionable[]>();
   private readonly maxLength: number;
@@ -44,11 +46,13 @@ export class NameMatcher {
       const end = start + length;
       const name = foldName(text.slice(start, end));
       const rest = text.slice(end, end + maxNameLength);
-      const group = groups.get(name);
+      const typed = normalizeName(text.slice(start, end));
+      const group = groups.get(typed);
       if ((!group && !this.members.has(name)) || continuation.test(rest)) continue;
       if (group && !/^-\w/.test(rest)) return { length, accounts: [group] };
       const named = (this.members.get(name) ?? []).filter((member) => /\s/.test(member.name) || !compound.test(text.slice(end - 1, end + 1)));
-      if (named.length > 0) return { length, accounts: named.map(({ account }) => account) };
+      const exact = named.filter((member) => normalizeName(member.name.trim()) === typed);
+      if (named.length > 0) return { length, accounts: (exact.length > 0 ? exact : named).map(({ account }) => account) };
     }
     return null;
   }

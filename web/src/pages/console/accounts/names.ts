@@ -73,7 +73,7 @@ export const accountChoices: ChoiceSource = {
     if (principal.get()?.kind !== 'account') return [];
     const [domain, query] = [await readDomain(), { search, limit: 20 }];
     const entries = hasRole('compliance') ? (await api.get('/v1/custodians', { query })).entries
-      : hasRole('admin', 'security', 'operator') ? (await api.get('/v1/users', { query })).users : (await api.get('/v1/directory', { query })).entries;
+      : hasRole('admin', 'security', 'operator') ? (await api.get('/v1/users', { query: { ...query, order: 'match' } })).users : (await api.get('/v1/directory', { query })).entries;
     return entries.map((entry) => toChoice(entry, domain));
   },
   describe: describeAccounts,

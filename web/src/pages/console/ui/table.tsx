@@ -1,6 +1,7 @@
 // Tables: DataTable searches and pages rows in the browser, PagedTable leaves both to the server.
 
 import type { ComponentChildren, VNode } from 'preact';
+import { matchesQuery } from '../../../lib/namesearch';
 import { useState } from 'preact/hooks';
 import { formatNumber } from '../format';
 import { Button } from '../../../ui/components/button';
@@ -81,8 +82,6 @@ function Pager({ position, previous, next }: { position: string; previous?: () =
   );
 }
 
-const normalize = (text: string): string => text.normalize('NFKC').toLowerCase();
-
 interface DataTableProps<Row> extends TableProps<Row> {
   readonly rows: readonly Row[] | null | undefined;
   /** Returns the text in which to search a row. Without it there is no search box. */
@@ -94,8 +93,8 @@ export function DataTable<Row>(props: DataTableProps<Row>): VNode {
   const rows = props.rows ?? [];
   const [search, setSearch] = useState('');
   const [requestedPage, setPage] = useState(0);
-  const needle = normalize(search.trim());
-  const matches = searchText && needle ? rows.filter((row) => normalize(searchText(row)).includes(needle)) : rows;
+  const needle = search.trim();
+  const matches = searchText && needle ? rows.filter((row) => matchesQuery(searchText(row), needle)) : rows;
   const page = Math.min(requestedPage, Math.max(0, Math.ceil(matches.length / pageSize) - 1));
   const [from, to] = [page * pageSize, Math.min(matches.length, (page + 1) * pageSize)];
   const changeSearch = (text: string): void => {

@@ -7,6 +7,7 @@ import { memberOf } from '../../../lib/e2ee/status';
 import { findParticipant, isPersonRow, participantRows } from '../../../lib/meeting/rows';
 import { isOutside } from '../../../lib/meeting/state';
 import type { State } from '../../../lib/meeting/state';
+import { matchesQuery } from '../../../lib/namesearch';
 import { Icon } from '../../../ui/components/icon';
 import { isShallowEqual } from '../../../ui/components/memo';
 import { useStore } from '../../../ui/hooks';
@@ -24,8 +25,7 @@ export function ParticipantList({ app, state }: ViewProps): VNode {
   const participants = useListedParticipants(state);
   const { role, speaker, confirming } = state;
   const items = useMemo(() => {
-    const wanted = query.trim().toLowerCase();
-    return participants.filter((p) => titleOfRow(p).toLowerCase().includes(wanted)).map((p) => (
+    return participants.filter((p) => matchesQuery(titleOfRow(p), query)).map((p) => (
       <ParticipantItem key={p.id} app={app} participant={p} canModerate={role === 'host'} isSpeaker={speaker === p.id} isConfirming={confirming === p.id} />
     ));
   }, [app, participants, query, role, speaker, confirming]);

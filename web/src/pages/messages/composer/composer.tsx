@@ -7,6 +7,7 @@ import type { MessagingClient } from '../../../lib/messaging/client';
 import type { Person } from '../../../lib/messaging/directory';
 import type { Space } from '../../../lib/messaging/space';
 import { isXmppContact } from '../../../lib/messaging/xmpp';
+import { suggestMentions } from '../../../lib/namesearch';
 import { Button, IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
 import { useStore } from '../../../ui/hooks';
@@ -23,7 +24,7 @@ import { useMentionSearch } from '../members/search';
 import { findMentionQuery } from '../mentions';
 import { addGroupSuggestions } from '../people/mentionable';
 import { OptionList } from '../options';
-import { matchesQuery, nameOf } from '../people/names';
+import { nameOf } from '../people/names';
 import { SuggestionList, useSuggestions } from '../people/suggestions';
 import { NewBoardButton } from '../whiteboard/cards';
 import type { Editor } from './editor';
@@ -152,7 +153,7 @@ function useMentionCompletion(space: Space, text: string, complete: (person: Per
 }
 
 function findMembers(client: MessagingClient, space: Space, query: string): Person[] {
-  return (space.members.current ?? []).filter(({ account }) => account !== client.account)
-    .map(({ account }) => client.directory.get(account) ?? { account, name: nameOf(client, account), email: '' })
-    .filter(({ name, email }) => matchesQuery(name, query) || matchesQuery(email, query)).slice(0, maxSuggestions);
+  const members = (space.members.current ?? []).filter(({ account }) => account !== client.account)
+    .map(({ account }) => client.directory.get(account) ?? { account, name: nameOf(client, account), email: '' });
+  return suggestMentions(members, query).slice(0, maxSuggestions);
 }

@@ -5,8 +5,9 @@ import type { MessagingClient } from '../../../lib/messaging/client';
 import { maxFound } from '../../../lib/messaging/directory';
 import type { SelectedMember } from '../../../lib/messaging/memberpages';
 import type { Space } from '../../../lib/messaging/space';
+import { rankName, ranks } from '../../../lib/namesearch';
 import { useMessaging } from '../context';
-import { matchesQuery, nameOf } from '../people/names';
+import { nameOf } from '../people/names';
 import { loadUnlistedMembers } from './unlisted';
 
 const debounceMs = 150;
@@ -19,8 +20,7 @@ const typedNamesTimeoutMs = 5000;
 const typedNameSyntax = /(?<![\p{sc=Latin}\d])@(?!(?:all|here|channel)\b)([\p{sc=Han}\p{sc=Katakana}\u30fc]{1,3}|\p{sc=Hiragana}{1,3}|[\p{L}\d'-]+)( [\p{L}\d'-]+)?/gu;
 
 export function matchesMember(client: MessagingClient, account: string, text: string): boolean {
-  const { name = '', email = '' } = client.directory.get(account) ?? {};
-  return matchesQuery(name.replace(/\s/g, ''), text.replace(/\s/g, '')) || matchesQuery(email, text);
+  return rankName(client.directory.get(account) ?? { name: '' }, text) < ranks.none;
 }
 
 /** `partial` says that there may be further matches. */

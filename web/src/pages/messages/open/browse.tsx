@@ -4,6 +4,7 @@ import './open.css';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { OpenSpace } from '../../../lib/messaging/openspaces';
+import { matchesQuery } from '../../../lib/namesearch';
 import { Button } from '../../../ui/components/button';
 import { Dialog, useCloseDialog } from '../../../ui/components/dialog';
 import { ErrorNotice, Notice } from '../../../ui/components/feedback';
@@ -15,7 +16,6 @@ import { s } from '../../../ui/text/spaces';
 import { useMessaging, useSelector } from '../context';
 import { moveFocus } from '../keyboard';
 import { PresenceAvatar } from '../people/labels';
-import { matchesQuery } from '../people/names';
 import { pathOfSpace } from '../route';
 import { connectOpenSpaces, describeJoinFailure } from './actions';
 

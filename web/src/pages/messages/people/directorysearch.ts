@@ -1,6 +1,7 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { failureOf } from '../../../lib/api';
 import type { Person } from '../../../lib/messaging/directory';
+import { omitMatches } from '../../../lib/namesearch';
 import { describeError, m } from '../../../ui/text/messaging';
 import { useMessaging } from '../context';
 
@@ -23,7 +24,7 @@ export function useDirectorySearch(text: string): DirectoryResult {
     let active = true;
     const timer = setTimeout(async () => {
       try {
-        const people = (await client.directory.find(query)).filter(({ account }) => account !== client.account);
+        const people = omitMatches(await client.directory.find(query), query, ({ account }) => account === client.account);
         if (active) setResult({ query, people, status: people.length === 0 ? m('searchNothing') : '' });
       } catch (e) {
         if (active) setResult({ query, people: [], status: describeError(failureOf(e).code) });

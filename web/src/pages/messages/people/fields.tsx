@@ -3,6 +3,7 @@
 import type { ComponentChildren, Ref, VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import type { Person } from '../../../lib/messaging/directory';
+import { omitMatches } from '../../../lib/namesearch';
 import { Icon } from '../../../ui/components/icon';
 import { m } from '../../../ui/text/messaging';
 import { useMessaging } from '../context';
@@ -24,7 +25,7 @@ export function PersonField({ input, excluded, children, onChoose }: PersonField
   const [{ query, dismissed }, setState] = useState({ query: '', dismissed: false });
   const { people, status } = useDirectorySearch(query);
   const suggestions = useSuggestions({
-    people: dismissed ? [] : people.filter(({ account }) => !excluded.includes(account)),
+    people: dismissed ? [] : omitMatches(people, query, ({ account }) => excluded.includes(account)),
     onDismiss: () => setState({ query, dismissed: true }),
     onChoose(person) {
       setState({ query: '', dismissed: false });

@@ -8,7 +8,6 @@ import { isXmppContact } from '../../../lib/messaging/xmpp';
 import { language } from '../../../ui/i18n';
 import { t } from '../../../ui/text/incoming';
 import { m } from '../../../ui/text/messaging';
-import { foldName } from '../typedmentions';
 
 export function isExternal(client: MessagingClient, account: string): boolean {
   return domainOf(account) !== domainOf(client.account);
@@ -56,10 +55,4 @@ export function titleOf(client: MessagingClient, space: Space): string {
   if (titleUnreadable) return m('titleUnreadable');
   if (title.trim()) return title;
   return host ? m('hostedSpace', { domain: host }) : m('untitled');
-}
-
-/** Matches regardless of case and of character width. */
-export function matchesQuery(text: string, query: string): boolean {
-  // A query can end at the space within a Japanese name, which foldName removes.
-  return foldName(text).includes(foldName(query)) || text.normalize('NFKC').includes(query.normalize('NFKC'));
 }

@@ -1,6 +1,7 @@
 // The list of spaces, with a search of their titles and of the directory.
 
 import type { Ref, VNode } from 'preact';
+import { matchesQuery } from '../../../lib/namesearch';
 import { useRef, useState } from 'preact/hooks';
 import { IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
@@ -14,7 +15,7 @@ import { isComposing, moveFocus } from '../keyboard';
 import { BrowseDialog } from '../open/browse';
 import { useDirectorySearch } from '../people/directorysearch';
 import { PersonSummary } from '../people/labels';
-import { matchesQuery, titleOf } from '../people/names';
+import { titleOf } from '../people/names';
 import { listSpacesInOrder } from './favorites';
 import { OptionsMenu } from './options';
 import { SpaceList } from './spacelist';

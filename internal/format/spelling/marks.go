@@ -1,4 +1,4 @@
-package terms
+package spelling
 
 import (
 	"strings"
@@ -27,10 +27,10 @@ var loadTypedLetters = sync.OnceValue(func() map[rune]string {
 	return letters
 })
 
-// isTransparent reports whether a word continues across a rune that is no letter (UAX #29): a format
+// IsTransparent reports whether a word continues across a rune that is no letter (UAX #29): a format
 // character such as the soft hyphen, or an Armenian intonation mark. The zero-width non-joiner is
 // among the joiners instead, because people also type a space for it.
-func isTransparent(r rune) bool {
+func IsTransparent(r rune) bool {
 	return r >= 0xad && r != 0x200b && r != 0x200c && unicode.Is(unicode.Cf, r) || r == 0x55b || r == 0x55c || r == 0x55e
 }
 
@@ -55,13 +55,14 @@ func foldDigit(r rune) rune {
 	return '0' + (r-zero)%10
 }
 
-func isASCII(text string) bool {
+// IsASCII reports whether a text has only ASCII characters.
+func IsASCII(text string) bool {
 	return !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
 }
 
-// foldSpelling is foldText that also removes optional marks, and folds digits and typedLetters.
-func foldSpelling(text string) string {
-	if text = foldText(text); isASCII(text) {
+// Fold is FoldText that also removes optional marks, and folds digits and typedLetters.
+func Fold(text string) string {
+	if text = FoldText(text); IsASCII(text) {
 		return text
 	}
 	var folded strings.Builder
@@ -74,7 +75,7 @@ func foldSpelling(text string) string {
 			folded.WriteString(typed)
 		case unicode.IsDigit(r):
 			folded.WriteRune(foldDigit(r))
-		case !isTransparent(r) && !isOptionalMark(r):
+		case !IsTransparent(r) && !isOptionalMark(r):
 			folded.WriteRune(r)
 		}
 	}

@@ -1,4 +1,6 @@
-package terms
+// Package spelling removes the differences of spelling that the searches of messages and of names ignore.
+// Message indexes store its results, so they must not change.
+package spelling
 
 import (
 	"strings"
@@ -45,20 +47,20 @@ var loadVariants = sync.OnceValue(func() map[rune]rune {
 	return variants
 })
 
-// isIgnorable reports whether a rune is an accent, a zero-width character, a variation selector or a
+// IsIgnorable reports whether a rune is an accent, a zero-width character, a variation selector or a
 // skin tone.
-func isIgnorable(r rune) bool {
+func IsIgnorable(r rune) bool {
 	return r >= 0x300 && r <= 0x36f || r >= 0x200b && r <= 0x200d || r >= 0xfe00 && r <= 0xfe0f ||
 		r >= 0x1f3fb && r <= 0x1f3ff || r >= 0xe0100 && r <= 0xe01ef
 }
 
-// foldRune removes the differences of case, Latin diacritics, kana type and kanji form. It returns -1
+// FoldRune removes the differences of case, Latin diacritics, kana type and kanji form. It returns -1
 // for an ignorable rune.
-func foldRune(r rune) rune {
+func FoldRune(r rune) rune {
 	switch r = unicode.ToLower(r); {
 	case r < utf8.RuneSelf:
 		return r
-	case isIgnorable(r):
+	case IsIgnorable(r):
 		return -1
 	case r >= 'ァ' && r <= 'ヶ':
 		r -= 'ァ' - 'ぁ'
@@ -71,4 +73,5 @@ func foldRune(r rune) rune {
 	return r
 }
 
-func foldText(text string) string { return strings.ReplaceAll(strings.Map(foldRune, text), "ß", "ss") }
+// FoldText is FoldRune for a text.
+func FoldText(text string) string { return strings.ReplaceAll(strings.Map(FoldRune, text), "ß", "ss") }
