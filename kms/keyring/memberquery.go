@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/auth/membership"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
@@ -17,6 +18,7 @@ var (
 	pageAuthorizations = Domain.Query(selectAuthorizations + `ORDER BY m.suspended, m.role, m.subject LIKE ?, m.created, m.id LIMIT ? OFFSET ?`)
 	getAuthorization   = Domain.Query(selectAuthorizations + `AND m.subject = ?`)
 	countByDomain      = Domain.Query(`SELECT count(*), count(CASE WHEN subject NOT LIKE ? THEN 1 END) FROM kr_member WHERE resource = ?`)
+	listRoles          = Domain.Query(`SELECT subject, role = 'moderator' FROM kr_member WHERE resource = ?`)
 	getAdder           = Domain.Query(`SELECT actor FROM kr_change WHERE resource = ? AND subject = ? AND NOT removed AND actor NOT IN ('', subject) ORDER BY seq DESC LIMIT 1`)
 	listLatestChanges  = Domain.Query(`SELECT subject, actor, removed, at FROM kr_change WHERE resource = ? AND subject = ? ORDER BY seq DESC LIMIT ?`)
 )
@@ -62,12 +64,25 @@ func (m *Memberships) QueryMembers(ctx context.Context, caller wire.Caller, uri 
 		if err := tx.One(countByDomain, []any{"%@" + k.cfg.Host, r.id}, &out.MemberCount, &out.ForeignCount); err != nil {
 			return err
 		}
+		if out.MemberCount <= membership.MaxDigested {
+			if out.MemberDigest, err = readMemberDigest(tx, r.id); err != nil {
+				return err
+			}
+		}
 		if out.Authorizations, err = m.selectAuthorizations(tx, r.id, query); err == nil && len(query.AuthIDs) <= wire.MaxChangeSubjects {
 			changes, err = m.readLatestChanges(tx, r.id, query.AuthIDs)
 		}
 		return err
 	})
 	return out, changes, k.answer(ctx, err)
+}
+
+func readMemberDigest(tx *store.Tx, resource string) (string, error) {
+	members, err := store.All(tx, listRoles, []any{resource}, func(row store.Row) (m membership.Member, err error) {
+		err = row.Scan(&m.Account, &m.Moderator)
+		return m, err
+	})
+	return membership.ComputeDigest(members), err
 }
 
 func (m *Memberships) scanAuthorization(row store.Row) (wire.Authorization, error) {

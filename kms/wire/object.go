@@ -192,6 +192,8 @@ type Resource struct {
 	// Only the response to a MemberQuery has these.
 	MemberCount  int
 	ForeignCount int // members of other domains
+	// MemberDigest identifies the members and their roles. It is empty above 1000 members.
+	MemberDigest string
 }
 
 // longest bounds an authorization, and what stands behind a list of them.
@@ -217,6 +219,7 @@ func (r *Resource) append(w *writer, end int) bool {
 	r.Group.append(w)
 	w.count("memberCount", r.MemberCount)
 	w.count("foreignCount", r.ForeignCount)
+	w.member("memberDigest", r.MemberDigest)
 	if r.SingleAdministrator {
 		w.name("singleAdministrator")
 		w.raw("true")
@@ -282,6 +285,8 @@ func (c *cursor) resource(r *Resource) {
 			r.MemberCount = c.integer(name, maxNumber)
 		case "foreignCount":
 			r.ForeignCount = c.integer(name, maxNumber)
+		case "memberDigest":
+			r.MemberDigest = c.text(name, MaxID)
 		case "singleAdministrator":
 			r.SingleAdministrator = c.boolean(name)
 		case "services":

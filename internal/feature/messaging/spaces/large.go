@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/auth/membership"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -16,13 +17,26 @@ const (
 
 var countReaders = Domain.Query(`SELECT count(*) FROM msg_member WHERE space = ? AND account <> ? AND last_read >= ?`)
 
-// Summarize is List without the members. If sequence is positive, it counts the readers of that message.
+// Summarize is List without the members. If sequence is positive, it counts the readers of that message,
+// and otherwise it has the digest.
 func (m Members) Summarize(ctx context.Context, actor, id string, sequence int64) (out wire.Members, err error) {
 	err = m.cfg.view(ctx, actor, id, func(tx *store.Tx, space wire.Space) (err error) {
-		if out, err = summarizeMembers(tx, space); err != nil || sequence == 0 {
+		switch out, err = summarizeMembers(tx, space); {
+		case err != nil:
 			return err
+		case sequence > 0:
+			return tx.One(countReaders, []any{id, actor, sequence}, &out.Readers)
+		case space.Members > membership.MaxDigested:
+			return nil
 		}
-		return tx.One(countReaders, []any{id, actor, sequence}, &out.Readers)
+		members, err := readMembers(tx, id)
+		roles := make([]membership.Member, len(members))
+		for i, m := range members {
+			roles[i] = membership.Member{Account: m.Account, Moderator: m.Role == wire.Moderator}
+			out.ReadSum += m.Read
+		}
+		out.Digest = membership.ComputeDigest(roles)
+		return err
 	})
 	return out, err
 }

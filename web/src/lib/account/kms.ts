@@ -56,6 +56,7 @@ export interface Resource {
   group?: FollowedGroup;
   memberCount?: number; // only from queryMembers
   foreignCount?: number; // members of other domains; only from queryMembers
+  memberDigest?: string; // only from queryMembers, up to 1000 members
   currentKeyUri?: string;
   keyUris: readonly string[];
   authorizations: readonly Authorization[];

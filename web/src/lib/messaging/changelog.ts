@@ -20,7 +20,7 @@ export class ChangeLog {
   private readonly resource: string;
   private readonly byAccount = new Map<string, MemberChange[]>();
   private readonly suspensions = new Map<string, number>(); // position in the record, by account
-  private count = 0;
+  private readonly subjects: string[] = []; // of all changes, in order
   private restoreDate: string | undefined;
 
   constructor(kms: ChangeSource, resource: string) {
@@ -28,9 +28,24 @@ export class ChangeLog {
     this.resource = resource;
   }
 
+  /** The number of changes in the copy. */
+  get count(): number {
+    return this.subjects.length;
+  }
+
+  /** The suspended accounts of this copy. */
+  get suspended(): string[] {
+    return [...this.suspensions.keys()];
+  }
+
+  /** Returns the accounts of the changes after a `count`. */
+  listChanged(after: number): string[] {
+    return [...new Set(this.subjects.slice(after))];
+  }
+
   /** Makes the next refresh read the whole record, whose end the KMS may have lost. */
   discardCopy(): void {
-    this.count = 0;
+    this.subjects.length = 0;
     this.byAccount.clear();
     this.suspensions.clear();
   }
@@ -58,7 +73,7 @@ export class ChangeLog {
         changes.push(change);
         this.suspensions.delete(change.authId);
         if (change.suspendedUri) this.suspensions.set(change.authId, this.count);
-        this.count++;
+        this.subjects.push(change.authId);
       }
       more = page.length === fullPage && after < maxChanges;
     }
@@ -80,7 +95,7 @@ export class ChangeLog {
       const change = page[position - start];
       if (change && !change.suspendedUri && this.suspensions.get(account) === position) this.suspensions.delete(account);
     }
-    return [...this.suspensions.keys()];
+    return this.suspended;
   }
 
   /** Whether the last change of an account is a removal, or a return from a suspension. */

@@ -330,7 +330,7 @@ export class MessagingClient {
 
   private async refreshSpace(follower: Follower, state?: wire.Space): Promise<void> {
     await follower.refresh(state);
-    if ((follower.space.members.isListed || follower.space.access.isRefused) && !state?.unreachable) await follower.space.members.load();
+    if ((follower.space.members.isListed || follower.space.access.isRefused) && !state?.unreachable) await follower.space.members.load(false);
   }
 
   private resync(): void {

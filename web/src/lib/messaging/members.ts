@@ -6,6 +6,8 @@ import { Failure } from '../api';
 import { ChangeLog } from './changelog';
 import { findDisputes, isUnconfirmed, noDisputes } from './disputes';
 import { markResource } from './marks';
+import { fetchDelta, memberBatch } from './memberdelta';
+import type { ListedMember } from './memberdelta';
 import { MemberPages } from './memberpages';
 import type { Services } from './services';
 import { hasCode, isTransient, retry } from './transport';
@@ -14,7 +16,8 @@ import type * as wire from './wire';
 import { accountOf } from './writer';
 import type { Writer } from './writer';
 
-const memberBatch = 200; // that one query of the KMS selects
+const maxReceiptMembers = 50; // up to which the appliance sends read events
+const settleMs = 1000; // in which a change at the KMS reaches the appliance
 
 /** An account that can fetch the keys of a space. */
 export interface Member {
@@ -43,7 +46,9 @@ export class Members {
   private readonly writer: Writer;
   private readonly path: string;
   private readonly positions = new Map<string, number>();
-  private listed: readonly Omit<Member, 'read'>[] | null = null;
+  private listed: readonly ListedMember[] | null = null;
+  /** The count of `changes` that `listed` includes, and the sum of the read positions that were fetched. */
+  private readonly version = { changes: 0, readSum: 0 };
   private absent: readonly string[] = [];
   private requests = 0;
   private readonly readState: () => wire.Space;
@@ -106,11 +111,10 @@ export class Members {
     await this.changes.refresh();
     const suspended = this.space.peer ? [] : await this.changes.listSuspended();
     const members = authorizations.map((a) => ({ account: accountOf(a, this.space), role: a.role }));
-    for (const { account, read = 0 } of routed.members) this.noteRead(account, read);
+    this.adoptPositions(routed);
     const listed = members.map(({ account, role }) => ({ account, moderator: role === 'moderator', addedBy: this.changes.findAdder(account) }));
     if (request === this.requests || !this.listed) {
-      this.listed = listed;
-      this.absent = suspended.filter((account) => !listed.some((member) => member.account === account));
+      this.adoptList(listed, suspended, this.changes.count);
     }
     this.services.changed();
     if (!this.isGuest && !this.space.peer) await this.repair({ ...routed, departed }, members, removed);
@@ -127,9 +131,12 @@ export class Members {
     return accounts.filter((account) => !listed.has(account));
   }
 
-  /** @internal Brings `current` up to date. Only a moderator lists a large space, once, if it needs a repair. */
-  async load(): Promise<void> {
-    if (!this.isPaged) return void await this.list();
+  /**
+   * @internal Brings `current` up to date. Only a moderator lists a large space, once, if it needs a repair.
+   * `withReads` also fetches the read positions that no event reports.
+   */
+  async load(withReads = true): Promise<void> {
+    if (!this.isPaged) return void (await this.update(withReads) || await this.list());
     const { memberCount, group, recovery } = await this.pages.refresh();
     const { role, members } = this.readState();
     const restore = recovery?.restoreDate ?? '';
@@ -185,6 +192,44 @@ export class Members {
   /** @internal */
   noteRead(account: string, sequence: number): void {
     this.positions.set(account, Math.max(sequence, this.positions.get(account) ?? 0));
+  }
+
+  // Fetches only what has changed. Returns false if that does not suffice, or if the lists need a repair.
+  private async update(withReads: boolean, mayWait = true): Promise<boolean> {
+    const { listed, version: { changes: after }, writer: { access } } = this;
+    if (!listed || this.isLarge || this.disputes.added.length + this.disputes.removed.length > 0) return false;
+    const [request, restoreDate] = [++this.requests, access.recovery?.restoreDate];
+    const routed = await this.fetchSummary();
+    if (!routed.digest || routed.departed) return false;
+    await this.changes.refresh();
+    const { count, suspended } = this.changes;
+    const delta = await fetchDelta(listed, this.changes.listChanged(after), {
+      queryResource: (query) => retry(() => access.queryResource(query)), accountOf: (a) => accountOf(a, this.space),
+    });
+    if (request !== this.requests) return true; // a later request does the work
+    if (access.recovery?.restoreDate !== restoreDate || (routed.group ?? '') !== (access.current?.group?.id ?? '')) return false;
+    if (delta) this.adoptList(delta.members, this.space.peer ? [] : suspended, count);
+    this.services.changed();
+    if (!delta || (delta.digest !== routed.digest && !this.isGuest && !this.space.peer)) {
+      if (!mayWait) return false;
+      await new Promise((resolve) => setTimeout(resolve, settleMs)); // a further change may be under way
+      return this.update(withReads, false);
+    }
+    if ((routed.readSum ?? 0) !== this.version.readSum && (withReads || listed.length <= maxReceiptMembers)) {
+      this.adoptPositions(await this.services.transport.call<wire.Members>('GET', this.path));
+      this.services.changed();
+    }
+    return true;
+  }
+
+  private adoptList(listed: readonly ListedMember[], suspended: readonly string[], changes: number): void {
+    [this.listed, this.version.changes] = [listed, changes];
+    this.absent = suspended.filter((account) => !listed.some((member) => member.account === account));
+  }
+
+  private adoptPositions({ members }: wire.Members): void {
+    for (const { account, read = 0 } of members) this.noteRead(account, read);
+    this.version.readSum = members.reduce((sum, { read = 0 }) => sum + read, 0);
   }
 
   private get isGuest(): boolean {

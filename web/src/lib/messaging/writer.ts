@@ -7,7 +7,7 @@ import type { Context } from './envelope';
 import { markResource } from './marks';
 import type { Services } from './services';
 import { hasCode } from './transport';
-import { domainOf, maxListedMembers, resourceOf } from './wire';
+import { domainOf, resourceOf } from './wire';
 import type * as wire from './wire';
 import { isXmppContact } from './xmpp';
 
@@ -76,11 +76,10 @@ export class Writer {
       throw new Failure('foreign_member', 'the KMS of a third organization holds the keys of this direct space');
     }
     const { epoch, members } = await transport.attempt<wire.Space>('GET', `/spaces/${space.id}`);
-    const isLarge = !space.peer && members > maxListedMembers;
-    const fetchResource = () => (isLarge ? this.access.queryResource() : this.access.fetchResource());
+    const fetchResource = () => (space.peer ? this.access.fetchResource() : this.access.queryResource());
     let resource = await fetchResource();
     const hostedHere = space.domain === domainOf(backend.account);
-    if (!space.peer && hostedHere && (isLarge ? resource.memberCount ?? Infinity : resource.authorizations.length) > members) {
+    if (!space.peer && hostedHere && (resource.memberCount ?? (await this.access.fetchResource()).authorizations.length) > members) {
       await this.repairMembers(); // a foreign member may have left; this removes it at the KMS, which rotates the key
       resource = await fetchResource();
     }

@@ -102,6 +102,13 @@ test('a history of another state is deleted before it is fetched again', async (
   expect([stored.size, copy.needsFetch]).toEqual([0, true]);
 });
 
+test.each([[false], [true]])('an unchanged history is fetched again only if a message is unreadable: %s', async (unreadable) => {
+  const { copy } = openTab(new Map([['history/s', encodeHistory(createHistory([createMessage(1, { unreadable }), createMessage(2)]))]]));
+  vi.setSystemTime(Date.now() + 2 * dayMs);
+  await copy.update();
+  expect(copy.needsFetch).toBe(unreadable);
+});
+
 test('messages expire without a connection', async () => {
   const stored = storeTwoMessages();
   vi.setSystemTime(Date.now() + 8 * dayMs);

@@ -66,7 +66,7 @@ export class HistoryCopy {
     if (record !== stored) await this.records.write(this.name, record ? encodeHistory(record) : '');
     this.base = state;
     this.accounts = record ? listAccounts(record) : [];
-    this.nextFetchAt = record ? record.fetchedAt + dayMs : 0;
+    this.nextFetchAt = !record ? 0 : record.messages.some(({ unreadable }) => unreadable) ? record.fetchedAt + dayMs : Infinity; // a missing key may return
   }
 
   /** Fetches the latest messages, for the next update to store. */
