@@ -57,6 +57,8 @@ export class LocalMedia {
   private readonly effects: EffectHooks | undefined;
   /** How often all was given back: what was asked for before that comes too late. */
   closings = 0;
+  /** The next `openScreen` takes this track instead of asking for a screen. */
+  nextScreen: MediaStreamTrack | null = null;
   /** Called when `isInterrupted` changes. */
   onInterruption?: (source: Input) => void;
   /** Called when an interrupted source should be opened again. */
@@ -118,7 +120,7 @@ export class LocalMedia {
   /** Asks for a screen; has its sound too where the browser can. After a `closeAll` meanwhile there is none. */
   async openScreen(): Promise<void> {
     const signal = this.begin('screen');
-    const stream = await this.acquireScreen();
+    const stream = this.nextScreen ? new MediaStream([this.nextScreen]) : await this.acquireScreen();
     const [video] = stream.getVideoTracks();
     const [audio] = stream.getAudioTracks();
     if (!video) throw new MediaFailure('missing', 'screen');

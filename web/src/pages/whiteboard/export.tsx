@@ -10,11 +10,11 @@ import { darkInk, drawShape } from './shapes';
 const margin = 32;
 const maxPixels = 4096; // of a side; the largest canvas on iOS
 
-function serializeBoard(replica: Replica): Blob {
-  const box = growBox(uniteBoxes(replica.elements.map(measureElement)), margin);
+/** Returns an SVG file of an area, by default the whole drawing. */
+export function serializeBoard(replica: Replica, box = growBox(uniteBoxes(replica.elements.map(measureElement)), margin), scale = 1): Blob {
   const container = document.createElement('div');
   render((
-    <svg viewBox={box.join(' ')} width={box[2]} height={box[3]} {...{ color: darkInk }}>
+    <svg viewBox={box.join(' ')} width={box[2] * scale} height={box[3] * scale} {...{ color: darkInk }}>
       <rect {...toAttributes(box)} fill="#fff" />
       {replica.elements.map((element) => drawShape(element, findImageUrl(replica, element)))}
     </svg>

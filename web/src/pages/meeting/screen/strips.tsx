@@ -9,6 +9,7 @@ import type { Text } from '../../../ui/i18n';
 import type { ViewProps } from '../viewprops';
 import { describeWait } from '../waitingroom/status';
 import { describeUnencryptedWait } from '../waitingroom/unencryptedwait';
+import { isBoardShared } from '../whiteboard/visibility';
 
 function describeConnection(s: State): Text | null {
   if (s.retryInSeconds) return s.awaitsDatabase ? t('link.outage') : t('link.busy', { seconds: s.retryInSeconds });
@@ -34,7 +35,7 @@ export function ConnectionBanner({ state }: ViewProps): VNode {
 }
 
 export function SharingStrip({ app, state: { own } }: ViewProps): VNode | null {
-  if (!own.screen.on || own.screen.busy) return null;
+  if (!own.screen.on || own.screen.busy || isBoardShared.get()) return null;
   return (
     <div class="strip">
       <Icon name="screen" /><span>{t('meeting.sharing')}</span>

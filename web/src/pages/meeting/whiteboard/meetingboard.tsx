@@ -75,7 +75,7 @@ export function MeetingBoard({ presentation, ...props }: ViewProps & { presentat
       {isOpen && (
         <Board key={state.breakout} session={session} title={t('board.title')} hint={w(state.breakout ? 'hint.breakout' : 'hint.meeting')}
           allowsImages={app.account.allows('files')} readOnly={!channel.mayDraw} findName={findName} onClose={closeBoard} takesFocus={!presentation.get()}
-          renderBar={(editor) => <PresenterBar presentation={presentation} editor={editor} mayPresent={state.role === 'host' && !editor.readOnly} findName={findName} />} />
+          renderBar={(editor) => <PresenterBar {...props} presentation={presentation} editor={editor} mayPresent={state.role === 'host' && !editor.readOnly} findName={findName} />} />
       )}
     </>
   );

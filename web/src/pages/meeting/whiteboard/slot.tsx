@@ -13,7 +13,7 @@ import { useStore } from '../../../ui/hooks';
 import { t } from '../../../ui/text/whiteboardentry';
 import type { ViewProps } from '../viewprops';
 import { Presentation } from './presentation';
-import { isBoardOpen } from './visibility';
+import { isBoardOpen, isBoardShared } from './visibility';
 
 /** From this epoch on, entries must be encrypted again for new members, also if no host is present. */
 const firstRenewalEpoch = 800;
@@ -35,7 +35,7 @@ function useHasContent({ app: { room }, state: { breakout, link, me } }: ViewPro
 }
 
 /** A whiteboard that a presentation has opened closes with it, unless the user is working in it. A new screen share ends the presentation. */
-function usePresentation({ app, state: { breakout, people } }: ViewProps): Presentation {
+function usePresentation({ app, state: { breakout, people, me, own } }: ViewProps): Presentation {
   const isHost = (participant: string): boolean => app.state.people.some(({ id, role }) => id === participant && role === 'host');
   const presentation = useMemo(() => new Presentation(new MeetingChannel(app.room, app.store), isHost), [breakout]);
   useLayoutEffect(() => presentation.close, [presentation]);
@@ -46,7 +46,8 @@ function usePresentation({ app, state: { breakout, people } }: ViewProps): Prese
     hasOpened.current = !!id && (hasOpened.current || !isBoardOpen.get());
     if (id) isBoardOpen.set(true);
   }, [id]);
-  const isScreenShared = people.some(({ tracks }) => tracks.some(({ source }) => source === 'screen'));
+  const isScreenShared = (own.screen.on && own.screen.track !== '' && !isBoardShared.get())
+    || people.some(({ id, tracks }) => id !== me && tracks.some(({ source }) => source === 'screen'));
   useLayoutEffect(() => {
     if (isScreenShared) presentation.stop();
   }, [isScreenShared]);

@@ -4,6 +4,8 @@ export default {
   'board.present': 'Present',
   'board.presentHelp': 'Show the whiteboard to everyone. Recordings do not include it.',
   'board.presenting': 'You are presenting. Everyone follows your view.',
+  'board.presentingRecorded': 'Everyone follows your view, and it is being recorded.',
+  'board.presentingUnrecorded': 'Everyone follows your view, but it is not in the recording.',
   'board.stopPresenting': 'Stop presenting',
   'board.presentedBy': '{name} is presenting the whiteboard.',
   'board.new': 'New whiteboard',

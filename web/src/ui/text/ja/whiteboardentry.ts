@@ -6,6 +6,8 @@ export default {
   'board.present': '発表する',
   'board.presentHelp': 'ホワイトボードを全員の画面に表示できます。録画には含まれません。',
   'board.presenting': '発表中です。全員に同じ範囲が表示されます。',
+  'board.presentingRecorded': '全員があなたの表示範囲を見ています。録画にも含まれます。',
+  'board.presentingUnrecorded': '全員があなたの表示範囲を見ていますが、録画には含まれません。',
   'board.stopPresenting': '発表を終了',
   'board.presentedBy': '{name} さんがホワイトボードで発表しています。',
   'board.new': '新しいホワイトボード',
