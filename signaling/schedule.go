@@ -82,8 +82,8 @@ func newScheduleEntry(q wire.ScheduleRequest, account string) (scheduleEntry, *w
 	switch now := time.Now(); {
 	case !e.ends.After(now):
 		return e, refuse(wire.BadRequest, "field start: the meeting is in the past", "")
-	case series.Last().After(now.Add(Farthest)):
-		return e, refuse(wire.BadRequest, "the last occurrence is too far in the future", "schedule a meeting at most 400 days ahead")
+	case series.First().After(now.Add(Farthest)), !series.IsEndless && series.Last().After(now.Add(Farthest)):
+		return e, refuse(wire.BadRequest, "the last occurrence is too far in the future", "schedule a meeting at most 400 days ahead, or a series without an end")
 	}
 	return e, nil
 }
@@ -141,7 +141,7 @@ func (s *Schedule) JoinToken(ctx context.Context, room string, q wire.TokenReque
 	if account := s.svc.cfg.Accounts.Account(ctx); account != "" && q.HostToken == "" {
 		// Errors are left to Service.JoinToken, which admits to a running meeting without the database.
 		if e, err := s.lookup(ctx, room); err == nil && s.isOrganizer(ctx, account, e) {
-			if q.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, e.ends); err != nil {
+			if q.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, e.findHostTokenEnd()); err != nil {
 				return wire.TokenReply{}, s.svc.public(err, "issue a token")
 			}
 			reply, err := s.svc.JoinToken(ctx, room, q)
@@ -181,6 +181,14 @@ func (s *Schedule) Calendar(ctx context.Context, room, origin string) ([]byte, e
 	return ical.Append(nil, event), nil
 }
 
+// findHostTokenEnd limits the token of a series without an end. The organizer gets a new one with each request.
+func (e scheduleEntry) findHostTokenEnd() time.Time {
+	if limit := time.Now().Add(Farthest); e.Repeat != "" && e.RepeatUntil == "" {
+		return limit
+	}
+	return e.ends
+}
+
 // buildEvent returns the calendar event without the ways to join.
 func (e scheduleEntry) buildEvent() (ical.Event, error) {
 	series, err := recurrence.Expand(e.ScheduleRequest)
@@ -188,7 +196,7 @@ func (e scheduleEntry) buildEvent() (ical.Event, error) {
 		return ical.Event{}, err
 	}
 	return ical.Event{
-		UID: e.uid, Sequence: e.revision, Stamp: time.Now(), Start: series.Starts[0], End: series.Starts[0].Add(e.length()), Summary: e.Title,
+		UID: e.uid, Sequence: e.revision, Stamp: time.Now(), Start: series.First(), End: series.First().Add(e.length()), Summary: e.Title,
 		Recurrence: ical.Recurrence{Rule: series.Rule, Zone: series.Zone, FirstLocal: series.FirstLocal, Last: series.Last()},
 	}, nil
 }
@@ -234,7 +242,7 @@ func (s *Schedule) describe(ctx context.Context, e scheduleEntry) (wire.Schedule
 		Repeat: e.Repeat, LastAt: series.Last().UnixMilli(), Code: e.code,
 	}
 	if s.isOrganizer(ctx, s.svc.cfg.Accounts.Account(ctx), e) {
-		if m.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, e.ends); err != nil {
+		if m.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, e.findHostTokenEnd()); err != nil {
 			return wire.ScheduledMeeting{}, s.svc.public(err, "issue a token")
 		}
 	}

@@ -85,7 +85,7 @@ func (e scheduleEntry) describeForCalendar() (schedulelink.Meeting, error) {
 	}
 	return schedulelink.Meeting{
 		Room: e.room, UID: e.uid, Revision: e.revision, Organizer: e.account, Title: e.Title, Code: e.code,
-		Start: series.Starts[0], Next: series.Next(time.Now(), e.length()), Last: series.Last(), Minutes: e.Minutes,
+		Start: series.First(), Next: series.Next(time.Now(), e.length()), Last: series.Last(), Minutes: e.Minutes,
 		TimeZone: e.TimeZone, Repeat: string(e.Repeat), Rule: series.Rule, FirstLocal: series.FirstLocal,
 	}, nil
 }

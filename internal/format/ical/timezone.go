@@ -36,7 +36,11 @@ func describeZone(e Event) [][2]string {
 		return nil
 	}
 	const margin = 48 * time.Hour
+	const zoneYears = 10 // for a series without an end
 	at, end := e.Start.Add(-margin).In(r.Zone), r.Last.Add(e.End.Sub(e.Start)+margin)
+	if horizon := time.Date(max(e.Start.Year(), e.Stamp.Year())+zoneYears, 1, 1, 0, 0, 0, 0, time.UTC); end.After(horizon) {
+		end = horizon
+	}
 	lines := append([][2]string{{"BEGIN", "VTIMEZONE"}, {"TZID", r.Zone.String()}}, describeObservance(at, at)...)
 	for at.Before(end) {
 		_, next := at.ZoneBounds()

@@ -3,8 +3,10 @@
 package recurrence
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"iter"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/ical"
@@ -15,18 +17,22 @@ const (
 	localLayout = "2006-01-02T15:04"
 	day         = 24 * time.Hour
 
-	// MaxDays limits the length of a series.
-	MaxDays = 400
+	// A series lies within these years, which bounds the work of expanding it. One without an end
+	// is stored as if it ended with the last.
+	firstYear, lastYear = 2000, 2099
 )
 
 // Series is a meeting's occurrences.
 type Series struct {
 	Zone *time.Location
 	// FirstLocal is the wall-clock time of the first occurrence, in the fields of a UTC time. It
-	// differs from Starts[0] in Zone if a clock change skips that time.
+	// differs from First in Zone if a clock change skips that time.
 	FirstLocal time.Time
-	Starts     []time.Time // ascending, never empty
-	Rule       string      // the value of RRULE; empty for a single meeting
+	Rule       string // the value of RRULE; empty for a single meeting
+	IsEndless  bool
+
+	lastLocal time.Time
+	matches   func(first, date time.Time) bool
 }
 
 var rules = map[wire.Recurrence]struct {
@@ -56,43 +62,63 @@ func Expand(q wire.ScheduleRequest) (Series, error) {
 		if q.RepeatUntil != "" {
 			return Series{}, errors.New("field repeatUntil requires field repeat")
 		}
-		return Series{Zone: zone, FirstLocal: first, Starts: []time.Time{ical.ResolveLocal(first, zone)}}, nil
+		return Series{Zone: zone, FirstLocal: first, lastLocal: first}, nil
 	}
 	rule, ok := rules[q.Repeat]
 	if !ok {
 		return Series{}, errors.New("field repeat: unknown rule")
 	}
-	until, err := time.Parse(time.DateOnly, q.RepeatUntil)
-	if err != nil {
-		return Series{}, errors.New("field repeatUntil: want a date such as 2027-06-30")
+	s := Series{Zone: zone, Rule: rule.text, IsEndless: q.RepeatUntil == "", matches: rule.matches}
+	until, err := time.Parse(time.DateOnly, cmp.Or(q.RepeatUntil, fmt.Sprint(lastYear, "-12-31")))
+	if err != nil || until.Year() > lastYear {
+		return Series{}, errors.New("field repeatUntil: want a date such as 2027-06-30, or none")
 	}
-	if until.Sub(first) > MaxDays*day {
-		return Series{}, fmt.Errorf("field repeatUntil: a series lasts at most %d days", MaxDays)
+	if first.Year() < firstYear || first.Year() > lastYear {
+		return Series{}, fmt.Errorf("field start: a series begins in %d to %d", firstYear, lastYear)
 	}
-	s := Series{Zone: zone}
-	for local := first; local.Before(until.Add(day)); local = local.Add(day) {
-		if !rule.matches(first, local) {
-			continue
-		}
-		if len(s.Starts) == 0 {
-			s.FirstLocal = local
-		}
-		s.Starts = append(s.Starts, ical.ResolveLocal(local, zone))
+	s.FirstLocal = first
+	for !rule.matches(first, s.FirstLocal) {
+		s.FirstLocal = s.FirstLocal.Add(day)
 	}
-	if len(s.Starts) == 0 {
+	s.lastLocal = until.Add(first.Sub(first.Truncate(day)))
+	for s.lastLocal.After(first) && !rule.matches(first, s.lastLocal) {
+		s.lastLocal = s.lastLocal.Add(-day)
+	}
+	if s.lastLocal.Before(s.FirstLocal) {
 		return Series{}, errors.New("field repeatUntil: the series ends before its first occurrence")
 	}
-	s.Rule = fmt.Sprintf("%s;COUNT=%d", rule.text, len(s.Starts))
+	if !s.IsEndless {
+		count := 0
+		for range s.listLocal(s.FirstLocal) {
+			count++
+		}
+		s.Rule += fmt.Sprint(";COUNT=", count)
+	}
 	return s, nil
 }
 
+// listLocal returns the wall-clock times of the occurrences from about a time on.
+func (s Series) listLocal(from time.Time) iter.Seq[time.Time] {
+	return func(yield func(time.Time) bool) {
+		skipped := max(0, from.Sub(s.FirstLocal).Truncate(day))
+		for local := s.FirstLocal.Add(skipped); !local.After(s.lastLocal); local = local.Add(day) {
+			if (s.matches == nil || s.matches(s.FirstLocal, local)) && !yield(local) {
+				return
+			}
+		}
+	}
+}
+
+// First returns the start of the first occurrence.
+func (s Series) First() time.Time { return ical.ResolveLocal(s.FirstLocal, s.Zone) }
+
 // Last returns the start of the last occurrence.
-func (s Series) Last() time.Time { return s.Starts[len(s.Starts)-1] }
+func (s Series) Last() time.Time { return ical.ResolveLocal(s.lastLocal, s.Zone) }
 
 // Next returns the start of the first occurrence that has not ended, or else of the last one.
 func (s Series) Next(now time.Time, length time.Duration) time.Time {
-	for _, start := range s.Starts {
-		if start.Add(length).After(now) {
+	for local := range s.listLocal(now.Add(-length - day)) { // no offset from UTC exceeds a day
+		if start := ical.ResolveLocal(local, s.Zone); start.Add(length).After(now) {
 			return start
 		}
 	}

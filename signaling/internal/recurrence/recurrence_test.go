@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -27,7 +28,7 @@ func TestExpand(t *testing.T) {
 	} {
 		s, err := Expand(wire.ScheduleRequest{TimeZone: c.zone, Start: c.start, Repeat: c.repeat, RepeatUntil: c.until})
 		var got []string
-		for _, start := range s.Starts {
+		for _, start := range listStarts(s) {
 			got = append(got, start.UTC().Format("01-02T15:04"))
 		}
 		if err != nil || s.Rule != c.rule || strings.Join(got, " ") != c.utc {
@@ -42,7 +43,7 @@ func TestNext(t *testing.T) {
 		t.Fatal(err)
 	}
 	for since, want := range map[time.Duration]int{-day: 0, 59 * time.Minute: 0, time.Hour: 1, 9 * day: 2} {
-		if got := s.Next(s.Starts[0].Add(since), time.Hour); !got.Equal(s.Starts[want]) {
+		if got := s.Next(s.First().Add(since), time.Hour); !got.Equal(listStarts(s)[want]) {
 			t.Errorf("after %v: %v, want occurrence %d", since, got, want)
 		}
 	}
@@ -55,7 +56,6 @@ func TestRefusals(t *testing.T) {
 		"start":    {{TimeZone: "UTC"}, {TimeZone: "UTC", Start: "2027-02-30T10:00"}},
 		"repeatUntil": {
 			{TimeZone: "UTC", Start: start, RepeatUntil: "2027-02-01"},
-			{TimeZone: "UTC", Start: start, Repeat: wire.RepeatDaily},
 			{TimeZone: "UTC", Start: start, Repeat: wire.RepeatDaily, RepeatUntil: "9999-01-01"},
 			{TimeZone: "UTC", Start: start, Repeat: wire.RepeatWeekdays, RepeatUntil: "2027-01-03"},
 		},
@@ -73,8 +73,28 @@ func FuzzExpand(f *testing.F) {
 	f.Add("Pacific/Apia", "2011-12-28T10:00", "daily", "2012-01-02")
 	f.Fuzz(func(t *testing.T, zone, start, repeat, until string) {
 		s, err := Expand(wire.ScheduleRequest{TimeZone: zone, Start: start, Repeat: wire.Recurrence(repeat), RepeatUntil: until})
-		if err == nil && (len(s.Starts) == 0 || len(s.Starts) > MaxDays+2 || !slices.IsSortedFunc(s.Starts, time.Time.Compare)) {
-			t.Errorf("occurrences %v", s.Starts)
+		if err != nil {
+			return
+		}
+		if starts := listStarts(s); !starts[0].Equal(s.First()) || !starts[len(starts)-1].Equal(s.Last()) || !slices.IsSortedFunc(starts, time.Time.Compare) {
+			t.Errorf("occurrences %v", starts)
 		}
 	})
+}
+
+func listStarts(s Series) (starts []time.Time) {
+	for local := range s.listLocal(s.FirstLocal) {
+		starts = append(starts, ical.ResolveLocal(local, s.Zone))
+	}
+	return starts
+}
+
+func TestLongSeries(t *testing.T) {
+	for until, rule := range map[string]string{"": "FREQ=WEEKLY", "2033-01-03": "FREQ=WEEKLY;COUNT=314"} {
+		s, err := Expand(wire.ScheduleRequest{TimeZone: "America/Los_Angeles", Start: "2027-01-04T23:00", Repeat: wire.RepeatWeekly, RepeatUntil: until})
+		now := time.Date(2031, 7, 8, 6, 30, 0, 0, time.UTC) // during an occurrence
+		if err != nil || s.Rule != rule || !s.Next(now, time.Hour).Equal(now.Add(-30*time.Minute)) || s.Next(now, time.Minute).Sub(now) != 7*day-30*time.Minute {
+			t.Errorf("until %q: %+v, %v", until, s, err)
+		}
+	}
 }

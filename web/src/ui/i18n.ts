@@ -62,6 +62,7 @@ export function period({ at, minutes }: When): Text {
 /** How a meeting repeats, and until when. Weekdays are those of the organizer's time zone. */
 export function describeSeries({ repeat, lastAt, timeZone }: NonNullable<Plan['series']>): Text {
   const suffix = repeat === 'weekdays' && timeZone && timeZone !== new Intl.DateTimeFormat().resolvedOptions().timeZone ? ` (${timeZone})` : '';
+  if (new Date(lastAt).getFullYear() >= 2099) return t('plan.series.endless', { repeat: t(`plan.repeat.${repeat}`) + suffix }); // as the server reports no end
   return t('plan.series', { repeat: t(`plan.repeat.${repeat}`) + suffix, day: new Date(lastAt).toLocaleDateString(language(), { dateStyle: 'long' }) });
 }
 

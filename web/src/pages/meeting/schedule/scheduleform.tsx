@@ -17,7 +17,7 @@ import type { ViewProps } from '../viewprops';
 import { InviteeField } from './inviteefield';
 import { saveSettings } from './settings';
 import type { MeetingSettings } from './settings';
-import { findLastDay, parseStart, suggestSeriesEnd, suggestTiming, validateTiming } from './timing';
+import { findLastDay, parseStart, suggestTiming, validateTiming } from './timing';
 import type { Timing, TimingError } from './timing';
 
 const durationsInMinutes = [15, 30, 45, 60, 90, 120, 180];
@@ -94,7 +94,7 @@ export function RecurrenceFields({ timing, invalid, onChange }: { timing: Timing
     <div class="pair">
       <SelectField
         id="plan-repeat" name="repeat" label={t('plan.repeat')} options={recurrences.map((repeat) => [repeat, t(`plan.repeat.${repeat || 'never'}`)])}
-        value={timing.repeat} onChange={(repeat) => onChange({ repeat, until: timing.until || suggestSeriesEnd(timing.day) })}
+        value={timing.repeat} onChange={(repeat) => onChange({ repeat })}
       />
       {timing.repeat && (
         <TextField

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { findLastDay, suggestSeriesEnd, suggestTiming, validateTiming } from './timing';
+import { suggestTiming, validateTiming } from './timing';
 
 beforeEach(() => void vi.useFakeTimers({ now: new Date('2030-01-10T12:00') }));
 afterEach(() => void vi.useRealTimers());
@@ -15,10 +15,9 @@ test.each([
   expect(validateTiming({ ...suggestTiming(), ...change }, true)).toEqual({ field, message });
 });
 
-test('the suggestions are valid, also near the last day', () => {
+test('the suggestion is valid, also as a series without an end', () => {
   expect(validateTiming(suggestTiming(), true)).toBeNull();
-  expect(suggestSeriesEnd('2030-01-10')).toBe('2030-04-11');
-  expect(suggestSeriesEnd('2031-02-01')).toBe(findLastDay());
+  expect(validateTiming({ ...suggestTiming(), repeat: 'weekly' }, true)).toBeNull();
 });
 
 test('a meeting that only the browser stores has no last day', () => {

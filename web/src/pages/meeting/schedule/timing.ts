@@ -5,10 +5,9 @@ import type { Key } from '../../../ui/text/start';
 import { formatLocalTime } from './accountschedule';
 
 const hourMs = 3_600_000;
-const defaultSeriesDays = 91;
 const maxDaysAhead = 398; // the server's limit is 400
 
-/** The values of the form's inputs: dates are YYYY-MM-DD, and the time is HH:MM. */
+/** The values of the form's inputs: dates are YYYY-MM-DD, and the time is HH:MM. A series without `until` has no end. */
 export interface Timing { day: string; time: string; repeat: Recurrence | ''; until: string }
 
 export interface TimingError { readonly field: 'day' | 'time' | 'until'; readonly message: Key }
@@ -25,11 +24,6 @@ export function suggestTiming(): Timing {
   return { day: start.slice(0, 10), time: start.slice(11), repeat: '', until: '' };
 }
 
-export function suggestSeriesEnd(day: string): string {
-  const end = addDays(Date.parse(`${day}T12:00`) || Date.now(), defaultSeriesDays);
-  return end < findLastDay() ? end : findLastDay();
-}
-
 /** Only a meeting that is `stored` on the server can repeat, and has a latest date. A series that is edited may have begun. */
 export function validateTiming(timing: Timing, stored: boolean, mayHaveBegun = false): TimingError | null {
   const { day, repeat, until } = timing;
@@ -39,7 +33,7 @@ export function validateTiming(timing: Timing, stored: boolean, mayHaveBegun = f
   if (start < Date.now() && !mayHaveBegun) return { field, message: 'plan.when.past' };
   if (!stored) return null;
   if (day > findLastDay()) return { field: 'day', message: 'plan.when.far' };
-  if (repeat && until <= day) return { field: 'until', message: 'plan.until.early' };
+  if (repeat && until && until <= day) return { field: 'until', message: 'plan.until.early' };
   if (repeat && until > findLastDay()) return { field: 'until', message: 'plan.when.far' };
   return null;
 }

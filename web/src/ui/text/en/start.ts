@@ -36,7 +36,7 @@ export default {
   'plan.calendar': 'Add to calendar',
   'plan.host': 'You are the host in this browser. To host from another device or add co-hosts:',
   'plan.repeat': 'Repeat',
-  'plan.until': 'End date',
+  'plan.until': 'End date (optional)',
   'plan.until.early': 'Choose an end date after the first meeting.',
   'plan.when.far': 'Choose a date within the next 13 months.',
   'plan.help.account': 'Sign in to schedule recurring meetings and to host from any device.',

@@ -38,7 +38,7 @@ export default {
   'plan.calendar': 'カレンダーに追加',
   'plan.host': 'このブラウザーから主催者として参加できます。別のデバイスや共同主催者には、次のリンクを使います。',
   'plan.repeat': '繰り返し',
-  'plan.until': '終了日',
+  'plan.until': '終了日（任意）',
   'plan.until.early': '終了日には初回より後の日付を選んでください。',
   'plan.when.far': '13 か月以内の日付を選んでください。',
   'plan.help.account': 'サインインすると、定期的な会議を予約でき、どのデバイスからでも主催できます。',
