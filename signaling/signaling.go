@@ -63,6 +63,12 @@ type Recorder interface {
 	StopRecording(ctx context.Context, conference string) error
 }
 
+// isSpaceLow asks a Recorder that knows whether its storage is nearly full.
+func isSpaceLow(r Recorder) bool {
+	storage, ok := r.(interface{ IsSpaceLow() bool })
+	return ok && storage.IsSpaceLow()
+}
+
 // Principal is a client's identity, as verified by an Authenticator.
 type Principal struct {
 	Room string

@@ -34,6 +34,7 @@ type identityServe struct {
 	URL         string            `help:"Public URL of --listen. It is the OAuth issuer, and enables the OAuth endpoints." placeholder:"URL"`
 	Appliance   string            `name:"appliance-url" help:"URL of the appliance, where users authorize applications. Required by --url." placeholder:"URL"`
 	Public      bool              `name:"public-console" help:"Set this if the appliance has console.public: administrators must then add a second factor within 24 hours."`
+	AuditDays   uint16            `name:"audit-keep-days" help:"Days after which audit records are deleted, except those that name an account under a legal hold. 0: never." placeholder:"DAYS"`
 	PerSource   int               `name:"max-connections-per-source" default:"4096" help:"Maximum open connections to --listen from one IPv4 address or IPv6 /64. Loopback is exempt; 0 means no limit." placeholder:"4096"`
 	Peers       string            `type:"existingfile" help:"CA certificates (PEM) trusted for the identity services of --peer." placeholder:"FILE"`
 	Peer        map[string]string `name:"peer" help:"Federated installation, such as example.net=wss://meet.example.net. Its users and ours can look each other up by a whole email address. Repeatable." placeholder:"DOMAIN=URL"`
@@ -54,7 +55,7 @@ func (c identityServe) Run(env environment) error {
 		Data: dir, Domain: c.Domain, Database: c.Database, KMSRoots: c.KMSRoots, PeerRoots: c.Peers, Peers: c.Peer, PublicConsole: c.Public,
 		SocketDir: c.SocketDir, AdminSocket: c.AdminSocket, Listen: c.Listen, MaxConnectionsPerSource: c.PerSource,
 		ListenCert: c.ListenCert, ListenKey: c.ListenKey, SelfSigned: c.SelfSigned, URL: c.URL, ApplianceURL: c.Appliance,
-		VerifierTokenFile: c.TokenFile, Mail: c.Mail, MailLinkURL: c.MailLinkURL,
+		VerifierTokenFile: c.TokenFile, AuditKeepDays: int(c.AuditDays), Mail: c.Mail, MailLinkURL: c.MailLinkURL,
 		Endpoint: service.Endpoint(c.endpointFlags), Backups: backups.Schedule(c.Backups),
 		Version: version, Stdout: env.Out, Stderr: env.Err,
 	})

@@ -43,8 +43,9 @@ type kmsServe struct {
 	Backups  scheduleFlags     `embed:"" prefix:"backup-"`
 	Unseal   unsealFlags       `embed:""`
 
-	RotationDays int               `default:"90" help:"Days after which the root key and the key-encryption keys are replaced. 0: no schedule."`
-	ServiceKeys  map[string]string `mapsep:"none" help:"File in which a local service (content, inbound, recorder, telephone, streaming or captions) lists its public keys, so that officers can approve them in the console. The appliance must not be able to write it. Repeatable." placeholder:"SERVICE=FILE"`
+	RotationDays  int               `default:"90" help:"Days after which the root key and the key-encryption keys are replaced. 0: no schedule."`
+	AuditKeepDays int               `help:"Days after which audit records move from the database into compressed files in <data>/audit-archives. At least 7; 0: never." placeholder:"DAYS"`
+	ServiceKeys   map[string]string `mapsep:"none" help:"File in which a local service (content, inbound, recorder, telephone, streaming or captions) lists its public keys, so that officers can approve them in the console. The appliance must not be able to write it. Repeatable." placeholder:"SERVICE=FILE"`
 	kmsserver.PilotFlags
 	endpointFlags
 	databaseFileFlag
@@ -84,7 +85,7 @@ func (c kmsServe) Run(env environment) error {
 	return kmsserver.Run(context.Background(), kmsserver.Config{
 		Data: dir, Domain: c.Domain, Database: c.Database, Unseal: c.Unseal.config(env, c.SealKey),
 		Identity: c.Identity, IdentityTokenFile: c.Token, Issuers: c.Issuers, PeerRoots: c.Peers, Peers: c.Peer,
-		Socket: c.Socket, OpsSocket: c.Ops, AccountsSocket: c.Accounts, RotationDays: c.RotationDays, ServiceKeys: c.ServiceKeys,
+		Socket: c.Socket, OpsSocket: c.Ops, AccountsSocket: c.Accounts, RotationDays: c.RotationDays, AuditKeepDays: c.AuditKeepDays, ServiceKeys: c.ServiceKeys,
 		Endpoint: service.Endpoint(c.endpointFlags), Syslog: kmsserver.Syslog(c.Audit), Backups: backups.Schedule(c.Backups),
 		Pilot: c.PilotFlags, Limits: keyring.Limits(c.Limits), Version: version, Stdout: env.Out, Stderr: env.Err,
 	})

@@ -33,8 +33,9 @@ func (c kmsAuditList) Run(env environment) error {
 
 type kmsVerify struct {
 	kmsStorageFlags
-	SealKey string   `help:"Key file that unseals the root key. Without it, chain heads are not verified (default: <data>-seal/key, if it exists)." placeholder:"FILE"`
-	Anchor  []string `help:"Chain head from an earlier run that must still be in the chain. Repeatable." placeholder:"CHAIN/ROW/HASH"`
+	SealKey  string   `help:"Key file that unseals the root key. Without it, chain heads are not verified (default: <data>-seal/key, if it exists)." placeholder:"FILE"`
+	Anchor   []string `help:"Chain head from an earlier run that must still be in the chain. Repeatable." placeholder:"CHAIN/ROW/HASH"`
+	Archives []string `type:"existingdir" help:"Also verify the archived records, in this directory and in <data>/audit-archives. Repeatable." placeholder:"DIR"`
 }
 
 // Run prints a line for each chain and each problem, and fails if there is a problem.
@@ -45,7 +46,7 @@ func (c kmsVerify) Run(env environment) error {
 	if err != nil {
 		return err
 	}
-	problems, err := kmsserver.VerifyAudit(ctx, kmsserver.VerifyConfig{Data: in.Dir, Database: in.Database, SealKey: c.SealKey, Anchors: c.Anchor}, env.Out)
+	problems, err := kmsserver.VerifyAudit(ctx, kmsserver.VerifyConfig{Data: in.Dir, Database: in.Database, SealKey: c.SealKey, Anchors: c.Anchor, Archives: c.Archives}, env.Out)
 	if err == nil && problems > 0 {
 		return cli.Failed{Code: 1}
 	}

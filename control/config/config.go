@@ -159,6 +159,8 @@ type Store struct {
 // Activity configures the retention of the activity log.
 type Activity struct {
 	KeepDays int `toml:"keep_days" doc:"Days to keep entries in the database. 0 keeps them forever."`
+
+	UsageKeepDays int `toml:"usage_keep_days" doc:"Days to keep the daily totals of the usage reports. 0 keeps them forever."`
 }
 
 // Recording configures meeting recording. It is off by default, because the operator then stores
@@ -168,6 +170,8 @@ type Recording struct {
 	Directory string `toml:"directory" doc:"Directory for recordings, with one subdirectory each. A relative path starts at server.data_dir; empty selects \"recordings\" there."`
 	MaxBytes  int    `toml:"max_bytes" console:"true" doc:"Maximum total size of all recordings. At the limit, running recordings stop and new ones are refused. 0 means no limit. In any case, 512 MiB of the disk stay free."`
 	KeepDays  int    `toml:"keep_days" console:"true" doc:"Days after its end at which a recording is deleted, unless a legal hold covers its owner. It applies to existing recordings too. 0 keeps them."`
+
+	TracksKeepDays int `toml:"tracks_keep_days" console:"true" doc:"Days after its end at which a recording's separate tracks are deleted, if it has a complete video and no legal hold covers it. 0 keeps them."`
 
 	Bucket            string `toml:"bucket" console:"true" doc:"https://host/bucket/prefix of an S3-compatible store, with ?region=REGION if the store does not report it. Finished recordings, including existing and unencrypted ones, move there from the directory. Empty: they stay on their node."`
 	BucketCredentials string `toml:"bucket_credentials" console:"true" secret:"true" doc:"ID:SECRET of an access key that may read, write, list and delete in the bucket."`
@@ -208,7 +212,8 @@ type KMS struct {
 	RootsFile      string   `toml:"roots_file" doc:"CA certificates (PEM) of a KMS that is run separately. The identity service passes them on to clients."`
 	RelayTokenFile string   `toml:"relay_token_file" file:"read" doc:"File with a token of at least 16 characters that authenticates a remote KMS when it connects to this server. The token gives no access to keys. If empty, no remote KMS may connect."`
 
-	RotationDays int `toml:"rotation_days" doc:"Days after which the child KMS replaces its master keys: the root key and the key-encryption keys. The seal key and the recovery kit stay valid. 0: no schedule."`
+	RotationDays  int `toml:"rotation_days" doc:"Days after which the child KMS replaces its master keys: the root key and the key-encryption keys. The seal key and the recovery kit stay valid. 0: no schedule."`
+	AuditKeepDays int `toml:"audit_keep_days" doc:"Days after which the child KMS moves audit records from its database into compressed files in kms/audit-archives, which backups do not contain. At least 7; 0 keeps them in the database."`
 
 	KMSSyslog
 	KMSLimits
@@ -228,6 +233,8 @@ type Identity struct {
 	KeyFile        string `toml:"key_file" doc:"Private key (PEM) of that certificate. Only the identity service should be able to read it."`
 
 	VerifierTokenFile string `toml:"verifier_token_file" doc:"File with a token of at least 16 characters, which the child identity service reads. A KMS must then present it on that listener to read account status and revocations. If empty, they need no credential."`
+
+	AuditKeepDays int `toml:"audit_keep_days" console:"true" doc:"Days after which the child identity service deletes audit records, except those that name an account under a legal hold. 0 keeps them forever."`
 }
 
 // TLS selects the HTTPS certificate.

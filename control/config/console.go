@@ -17,6 +17,8 @@ const (
 	anyStreamTarget = "*"
 	// minStoredKeepDays keeps an intruder on the appliance from making the services delete their backups.
 	minStoredKeepDays = 7
+	// minStoredAuditDays keeps such an intruder from erasing recent evidence.
+	minStoredAuditDays = 90
 )
 
 func defaultConsole() Console {
@@ -48,6 +50,9 @@ func (c Config) validateStoredLimits(wrong func(key, format string, args ...any)
 	}
 	if c.Backup.KeepDays < minStoredKeepDays {
 		wrong("backup.keep_days", "a retention of less than %d days can be set only in the configuration file", minStoredKeepDays)
+	}
+	if n := c.Identity.AuditKeepDays; n != 0 && n < minStoredAuditDays {
+		wrong("identity.audit_keep_days", "a retention of less than %d days can be set only in the configuration file", minStoredAuditDays)
 	}
 	allowsAny := slices.Contains(c.Console.StreamTargets, anyStreamTarget)
 	for i, entry := range c.Streaming.Destinations {

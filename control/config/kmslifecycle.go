@@ -19,6 +19,9 @@ func (k KMS) validateLifecycle(wrong func(key, format string, args ...any)) {
 	if k.RotationDays < 0 || k.RotationDays > maxRotationDays {
 		wrong("kms.rotation_days", "%d: want 1 to %d, or 0 for no schedule", k.RotationDays, maxRotationDays)
 	}
+	if n := k.AuditKeepDays; n != 0 && (n < 7 || n > 36500) {
+		wrong("kms.audit_keep_days", "%d: want 0 (forever), or 7 to 36500", n)
+	}
 	switch {
 	case k.PilotStage == "" && len(k.PilotUsers) == 0 && k.PilotTokenFile == "" && k.PilotRootsFile == "":
 	case k.PilotStage != "group" && k.PilotStage != "everyone":

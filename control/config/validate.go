@@ -113,6 +113,15 @@ func (c Config) validate() []Problem {
 	if n := c.Recording.KeepDays; n < 0 || n > 36500 {
 		wrong("recording.keep_days", "%d: want 0 to 36500", n)
 	}
+	if n := c.Recording.TracksKeepDays; n < 0 || n > 36500 {
+		wrong("recording.tracks_keep_days", "%d: want 0 to 36500", n)
+	}
+	if n := c.Activity.UsageKeepDays; n < 0 || n > 36500 {
+		wrong("activity.usage_keep_days", "%d: want 0 to 36500", n)
+	}
+	if n := c.Identity.AuditKeepDays; n < 0 || n > 36500 {
+		wrong("identity.audit_keep_days", "%d: want 0 to 36500", n)
+	}
 	validateBucket(wrong, "recording.bucket", c.Recording.Bucket, "recording.bucket_credentials", c.Recording.BucketCredentials)
 	c.Streaming.validate(wrong)
 	c.Captions.validate(c.KMS, wrong)

@@ -3,12 +3,15 @@ package identity
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/identity/accounts"
+	"github.com/sotto-edge/sotto/internal/feature/identity/auditlog"
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/devicepolicy"
 	"github.com/sotto-edge/sotto/internal/feature/identity/devices"
+	"github.com/sotto-edge/sotto/internal/feature/identity/directory"
 	"github.com/sotto-edge/sotto/internal/feature/identity/flow"
 	"github.com/sotto-edge/sotto/internal/feature/identity/grants"
 	"github.com/sotto-edge/sotto/internal/feature/identity/mail"
@@ -31,6 +34,9 @@ type housekeeping struct {
 	retention *store.RetentionClock
 	users     *accounts.Users
 	sessions  *devices.Sessions
+
+	auditRetention time.Duration
+	auditPrunedAt  atomic.Int64 // in Unix seconds
 }
 
 func (h *housekeeping) run(ctx context.Context) error {
@@ -62,5 +68,17 @@ func (h *housekeeping) runOnce(ctx context.Context) error {
 		return switches.UpdateAllAssignments(tx)
 	})
 	_, forgetErr := h.store.Forget(ctx, now.Add(-idempotencyKeyRetention))
-	return errors.Join(err, forgetErr, h.users.DisableInactive(ctx, now), provisioning.WarnOfEndedTokens(ctx, h.core))
+	return errors.Join(err, forgetErr, h.users.DisableInactive(ctx, now), provisioning.WarnOfEndedTokens(ctx, h.core), h.pruneAudit(ctx, now))
+}
+
+// pruneAudit runs hourly, because it reads the held records again each time.
+func (h *housekeeping) pruneAudit(ctx context.Context, now time.Time) error {
+	if h.auditRetention <= 0 || now.Sub(time.Unix(h.auditPrunedAt.Load(), 0)).Abs() < time.Hour {
+		return nil
+	}
+	err := auditlog.New(h.core).DeleteBefore(ctx, now.Add(-h.auditRetention), directory.NewHoldFinder(h.core))
+	if err == nil {
+		h.auditPrunedAt.Store(now.Unix())
+	}
+	return err
 }

@@ -107,6 +107,8 @@ type Config struct {
 	// PublicConsole refuses the sign-in of an administrator who has no second factor, except for 24
 	// hours after the creation of the account or a reset of its factors.
 	PublicConsole bool
+	// AuditRetention is the age at which audit records are deleted, unless a legal hold covers them. [forever]
+	AuditRetention time.Duration
 	// Now is the clock. [time.Now]
 	Now func() time.Time
 	// Log receives internal errors and the results of background work. [discards]
@@ -195,7 +197,7 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 	finisher := signin.NewFinisher(sessions, challenges)
 	s := &Service{
 		tasks:         tasks,
-		housekeeping:  &housekeeping{core: c, store: cfg.Store, retention: cfg.Store.NewRetentionClock(cfg.Now(), cfg.Log), users: users, sessions: sessions},
+		housekeeping:  &housekeeping{core: c, store: cfg.Store, retention: cfg.Store.NewRetentionClock(cfg.Now(), cfg.Log), users: users, sessions: sessions, auditRetention: cfg.AuditRetention},
 		organisations: accounts.NewOrganisations(c, codes),
 		passwords:     passwords,
 		provisioning:  directories,

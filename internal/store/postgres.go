@@ -64,7 +64,7 @@ func openPostgres(ctx context.Context, s *Store) (*postgresEngine, error) {
 
 // newPostgres gives a store an engine, which cannot run a transaction before connect.
 func newPostgres(s *Store) (*postgresEngine, error) {
-	cfg, err := pgconfig.Parse(s.cfg.Database, "sotto")
+	cfg, err := pgconfig.Parse(s.cfg.Database, strings.TrimSpace("sotto "+s.cfg.Service))
 	if err != nil {
 		return nil, err
 	}

@@ -56,6 +56,8 @@ type Config struct {
 	// Patience is how long a database is waited for that is not reachable, which is longer than a failover takes, and how long a transaction is
 	// tried that others get in the way of. A context that ends before goes first. [40 s]
 	Patience time.Duration
+	// Service follows "sotto" in PostgreSQL's application_name, unless Database sets that.
+	Service string
 	// Log is told of waiting and of reconnecting. [discards]
 	Log *slog.Logger
 }

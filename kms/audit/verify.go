@@ -31,6 +31,7 @@ type Report struct {
 	Head     Anchor // to be noted, for the next time
 	Sealed   bool   // the KMS is sealed: the MAC of the head was not looked at
 	Problems []Problem
+	Archived Anchor // the last row that has left the database; zero: none
 }
 
 // Problem is a row that is not what was written. One change may make two: of the row, and of what refers to it.
@@ -66,13 +67,19 @@ func (l *Log) verify(tx *store.Tx, org string, anchors []Anchor) (Report, error)
 	}
 	var at int64
 	var prev []byte
+	var first Row
 	for {
 		rows, err := Rows(tx, org, at, page)
 		if err != nil {
 			return out, err
 		}
 		for _, r := range rows {
-			if r.Seq != at+1 {
+			if archived := r.parseCheckpoint(); at > 0 && archived.Seq == first.Seq-1 || at == 0 && archived.Seq == r.Seq-1 {
+				out.Archived = archived
+			}
+			if at == 0 {
+				first = r
+			} else if r.Seq != at+1 {
 				bad(at+1, "missing, up to %d", r.Seq-1)
 				prev = nil
 			}
@@ -94,8 +101,13 @@ func (l *Log) verify(tx *store.Tx, org string, anchors []Anchor) (Report, error)
 			break
 		}
 	}
+	out.Problems = append(checkBeginning(first, out.Archived), out.Problems...)
 	for seq := range known {
-		bad(seq, "missing, but named by an anchor")
+		if seq <= out.Archived.Seq {
+			bad(seq, "archived, but named by an anchor")
+		} else {
+			bad(seq, "missing, but named by an anchor")
+		}
 	}
 	err := l.verifyHead(tx, &out, at, prev, bad)
 	return out, err

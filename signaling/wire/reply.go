@@ -28,6 +28,8 @@ type JoinOK struct {
 	Recording RecordingState `json:"recording"`
 	// Whether recording is enabled on this server.
 	CanRecord bool `json:"canRecord"`
+	// Whether the server's storage for recordings is nearly full.
+	RecordingSpaceLow bool `json:"recordingSpaceLow,omitempty"`
 	// Rejoin token, for a new join after the session has ended. Keep it secret. Removal by a host
 	// revokes it.
 	Pass string `json:"pass"`

@@ -29,9 +29,12 @@ func (a *Appliance) addInsight(api *API) (err error) {
 		a.AddRetentionCounter("backup.keep_days", newSetCounter(api.Backups, a.Settings.Backup.To))
 	}
 	c.Events.History, api.Sources.History = meetings, meetings
-	api.Sources.Insight = insight.New(insight.Config{
+	storage := insight.New(insight.Config{
 		Node: node, DataDir: a.DataDir, RecordingDir: datadir.Recordings(a.DataDir, a.Settings.Recording.Directory), Logs: a.Options.recentLogs,
 		Services: a.Services, Database: c.Database, Recordings: api.RecordingLibrary, SumVideos: api.SumVideos, Routing: a.Routing,
+		Limited: api.LimitedStores, Log: a.Log, Metrics: a.Metrics,
 	})
+	a.Add(storage.Parts)
+	api.Sources.Insight = storage
 	return nil
 }

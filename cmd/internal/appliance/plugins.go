@@ -8,6 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
+	"github.com/sotto-edge/sotto/internal/feature/operations/insight"
 	"github.com/sotto-edge/sotto/internal/feature/operations/preflight"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -50,6 +51,8 @@ type API struct {
 	// SumVideos returns the size of the videos that Config.RecordingLibrary does not list.
 	SumVideos func(*store.Tx) (int64, error)
 	Backups   operations.BackupCatalog // nil: the program makes no backups
+	// LimitedStores are the stores that refuse writes at a limit.
+	LimitedStores []insight.LimitedStore
 	// ListFeatures returns the features in use, without those of the core.
 	ListFeatures func() []string
 }

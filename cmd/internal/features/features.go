@@ -93,6 +93,10 @@ func (a *installation) ExtendAPI(api *appliance.API) error {
 	}
 
 	api.RecordingLibrary, api.SumVideos, api.LiveStreams, api.Sources.CaptionsToken = a.library, catalog.SumVideos, streams, captions.Token
+	api.LimitedStores = a.listLimitedStores()
+	if a.identity != nil {
+		a.AddRetentionCounter("identity.audit_keep_days", a.identity.CountAuditRecords)
+	}
 	api.SIP, api.Keys, api.ListFeatures = a.phones.Admin, a.kmsAdmin, a.listFeatures
 	api.Backups = service.DescribeNode(a.Settings, a.Options.ConfigFile, a.DataDir, a.Options.Version)
 	if a.messaging != nil {

@@ -23,11 +23,12 @@ func (a *installation) openLibrary() (err error) {
 	settings, log := a.Settings.Recording, a.Events.Activity
 	cfg := library.Config{
 		Keep: time.Duration(settings.KeepDays) * 24 * time.Hour, Database: a.Database, Renderer: a.renderer, Executable: run.Executable(),
-		Accounts: library.LoggedAccounts{Log: log, IsUnderHold: retention.IsUserHeld},
-		Audit:    library.NewAudit(log), Log: a.Log, Metrics: a.Metrics, Credentials: a.Meetings.Credentials, Pins: a.Pins,
+		KeepTracks: time.Duration(settings.TracksKeepDays) * 24 * time.Hour,
+		Accounts:   library.LoggedAccounts{Log: log, IsUnderHold: retention.IsUserHeld},
+		Audit:      library.NewAudit(log), Log: a.Log, Metrics: a.Metrics, Credentials: a.Meetings.Credentials, Pins: a.Pins,
 	}
 	if a.Meetings.Recorder != nil {
-		cfg.Directory, cfg.Available = datadir.Recordings(a.DataDir, settings.Directory), a.Meetings.Recorder.Available
+		cfg.Directory, cfg.Available = a.locateRecordings(), a.Meetings.Recorder.Available
 		cfg.ReportMissing = locateMissingList(a.DataDir).save
 	}
 	if settings.Bucket != "" {
@@ -51,6 +52,7 @@ func (a *installation) openLibrary() (err error) {
 	}
 	a.library = library.New(cfg)
 	a.AddRetentionCounter("recording.keep_days", a.library.CountBefore)
+	a.AddRetentionCounter("recording.tracks_keep_days", a.library.CountBefore)
 	if a.Routing != nil {
 		peers.parts = proxy.NewProcedure(a.Routing.Proxy, "recording-parts", a.library.ListOwnParts)
 		a.Routing.Links.Handle(library.PeerPrefix, a.library.PeerHandler())
@@ -59,6 +61,10 @@ func (a *installation) openLibrary() (err error) {
 	a.library.MountHostAPI(a.Mux, a.Tokens.Signer, callers, a.RecordRefusals)
 	a.Add(a.library.Parts)
 	return nil
+}
+
+func (a *installation) locateRecordings() string {
+	return datadir.Recordings(a.DataDir, a.Settings.Recording.Directory)
 }
 
 // libraryPeers implements library.Cluster.

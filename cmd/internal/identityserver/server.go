@@ -52,6 +52,7 @@ type Config struct {
 	VerifierTokenFile       string // empty: revocations, and on Listen the status list, need no credential
 	URL, ApplianceURL       string // the OAuth issuer and the origin of its pages; empty: no OAuth endpoints
 	PublicConsole           bool   // as in identity.Config
+	AuditKeepDays           int
 
 	Mail        service.MailFlags
 	MailLinkURL string
@@ -129,6 +130,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	svc, err := identity.Open(ctx, identity.Config{
 		OAuthIssuer: c.URL, ApplianceURL: c.ApplianceURL, PublicConsole: c.PublicConsole, Mail: config.Mail(c.Mail), MailLinkURL: c.MailLinkURL, TrustRoot: trustRoot,
 		Name: c.Domain, Store: database, Shared: store.Remote(marker.Store.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log,
+		AuditRetention: time.Duration(c.AuditKeepDays) * 24 * time.Hour,
 	})
 	restoreGC()
 	if err != nil {
@@ -173,6 +175,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		ready = loss.Guard(writes.Ready)
 		group.Go("shared state", sharedstate.NewPurgeJob(database, log).Run)
 	}
+	p.ReportStorage(service.IdentityData(c.Data, c.Database), nil)
 	target := backups.TargetOf(service.IdentityData(c.Data, c.Database))
 	target.Running = database
 	if err := c.Backups.Start(group, target, c.Version, log); err != nil {

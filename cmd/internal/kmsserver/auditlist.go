@@ -6,9 +6,9 @@ import (
 	"errors"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 )
@@ -21,20 +21,6 @@ type ListConfig struct {
 	Domain         string // of the chain
 	EventPrefix    string
 	After          int64 // row number
-}
-
-type listedRow struct {
-	Row      int64         `json:"row"`
-	Time     time.Time     `json:"time"`
-	Event    string        `json:"event"`
-	Outcome  audit.Outcome `json:"outcome"`
-	Actor    string        `json:"actor,omitempty"`
-	Client   string        `json:"client,omitempty"`
-	Service  string        `json:"service,omitempty"`
-	Via      string        `json:"via,omitempty"`
-	Object   string        `json:"object,omitempty"`
-	Resource string        `json:"resource,omitempty"`
-	Reason   string        `json:"reason,omitempty"`
 }
 
 // ListAudit prints the records of one audit chain as JSON lines. It does not verify them.
@@ -61,7 +47,7 @@ func ListAudit(ctx context.Context, c ListConfig, out io.Writer) (err error) {
 			if c.After = r.Seq; !strings.HasPrefix(r.Event, c.EventPrefix) {
 				continue
 			}
-			if err := encoder.Encode(listedRow{r.Seq, r.At.UTC(), r.Event, r.Outcome, r.Actor, r.Client, r.Service, r.Via, r.Object, r.Resource, r.Reason}); err != nil {
+			if err := encoder.Encode(auditarchive.NewRecord(r)); err != nil {
 				return err
 			}
 		}

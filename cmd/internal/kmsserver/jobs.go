@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
 	"github.com/sotto-edge/sotto/internal/kms/candidate"
 	"github.com/sotto-edge/sotto/internal/kms/rotation"
+	"github.com/sotto-edge/sotto/internal/storage/growth"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/periodic"
@@ -26,6 +28,17 @@ func (c Config) startJobs(p *service.Process, metrics *obs.Metrics, schedule rot
 			OnError: func(err error) { p.Log.Warn("cannot share the services' public keys with other nodes", "err", err) },
 		})
 	}
+	archives := auditarchive.LocateDirectory(c.Data)
+	if c.AuditKeepDays > 0 {
+		archiver := auditarchive.Archiver{Ledger: schedule.Ledger, Dir: archives, Days: c.AuditKeepDays, Shared: store.Remote(c.Database)}
+		jobs = append(jobs, &periodic.Job{
+			Name: "audit_archive", FirstDelay: time.Second, Interval: time.Hour,
+			Do:      func(ctx context.Context) error { return archiver.ArchiveDue(ctx, time.Now()) },
+			OnError: func(err error) { p.Log.Error("old audit records stay in the database", "err", err) },
+		})
+	}
+	meter := p.ReportStorage(service.KMSData(c.Data, c.Database), map[string]string{growth.AuditArchives: archives})
+	growth.Expose(metrics, meter.Get, []string{"keys", "kms_audit", growth.AuditArchives})
 	for _, job := range jobs {
 		metrics.ExposeJob(job)
 		p.Group.Go(job.Name, job.Run)

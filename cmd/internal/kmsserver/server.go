@@ -26,6 +26,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/access"
 	"github.com/sotto-edge/sotto/internal/kms/approvals"
+	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
 	"github.com/sotto-edge/sotto/internal/kms/candidate"
 	"github.com/sotto-edge/sotto/internal/kms/commands"
 	"github.com/sotto-edge/sotto/internal/kms/decision"
@@ -62,6 +63,7 @@ type Config struct {
 	Peers                  map[string]string // appliance URL by domain
 	ServiceKeys            map[string]string // candidate.Registry.Files
 	RotationDays           int
+	AuditKeepDays          int
 
 	Socket, OpsSocket, AccountsSocket string
 
@@ -85,6 +87,9 @@ func (c *Config) applyDefaults() error {
 	}
 	if c.RotationDays < 0 || c.RotationDays > rotation.MaxDays {
 		return fmt.Errorf("kms: --rotation-days must be 0 to %d", rotation.MaxDays)
+	}
+	if n := c.AuditKeepDays; n != 0 && (n < auditarchive.MinDays || n > auditarchive.MaxDays) {
+		return fmt.Errorf("kms: --audit-keep-days must be 0, or %d to %d", auditarchive.MinDays, auditarchive.MaxDays)
 	}
 	c.Unseal.KeyFile = cmp.Or(c.Unseal.KeyFile, datadir.KMSSealKey(c.Data))
 	c.Issuers = cmp.Or(c.Issuers, filepath.Join(c.Data, "issuers.pem"))

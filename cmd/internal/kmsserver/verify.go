@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
 	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -24,6 +25,7 @@ type VerifyConfig struct {
 	Data, Database string
 	SealKey        string   // empty: the default file, if it exists
 	Anchors        []string // CHAIN/ROW/HASH
+	Archives       []string // directories
 }
 
 // VerifyAudit checks every audit chain without changing anything. It prints a line for each chain
@@ -57,8 +59,15 @@ func VerifyAudit(ctx context.Context, c VerifyConfig, out io.Writer) (problems i
 		return 0, err
 	}
 	for _, r := range reports {
-		if expected := anchors[r.Org]; expected != nil {
-			delete(anchors, r.Org)
+		var expected, archived []audit.Anchor
+		for _, a := range anchors[r.Org] {
+			if a.Seq > r.Archived.Seq {
+				expected = append(expected, a)
+			} else {
+				archived = append(archived, a)
+			}
+		}
+		if delete(anchors, r.Org); expected != nil {
 			anchored, err := log.Verify(ctx, s, r.Org, expected...)
 			if err != nil {
 				return 0, err
@@ -66,7 +75,14 @@ func VerifyAudit(ctx context.Context, c VerifyConfig, out io.Writer) (problems i
 				r = anchored
 			}
 		}
-		problems += printReport(out, r)
+		note := "not verified without --archives"
+		if r.Archived.Seq > 0 && len(c.Archives)+len(archived) > 0 {
+			first, found := auditarchive.Verify(append(c.Archives, auditarchive.LocateDirectory(c.Data)), r.Org, r.Archived, archived)
+			r.Problems, note = append(found, r.Problems...), fmt.Sprintf("%d of them verified", r.Archived.Seq-first+1)
+		}
+		if problems += printReport(out, r); r.Archived.Seq > 0 {
+			fmt.Fprintf(out, "  %d earlier rows are archived, %s\n", r.Archived.Seq, note)
+		}
 	}
 	for org := range anchors {
 		problems++

@@ -3,6 +3,7 @@ package service
 import (
 	"cmp"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/sotto-edge/sotto/control/config"
@@ -41,6 +42,9 @@ func describeIdentity(cfg config.Config, data string) supervisor.Descriptor {
 	}
 	if file := cfg.Identity.VerifierTokenFile; file != "" {
 		args = append(args, "--verifier-token-file="+file)
+	}
+	if days := cfg.Identity.AuditKeepDays; days > 0 {
+		args = append(args, "--audit-keep-days="+strconv.Itoa(days))
 	}
 	args = append(args, listDirectoryPeerFlags(cfg)...)
 	args = append(args, listMailFlags(cfg)...)

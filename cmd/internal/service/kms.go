@@ -58,6 +58,9 @@ func describeKMS(all config.Config, data string) supervisor.Descriptor {
 	if cfg.RotationDays != config.Default().KMS.RotationDays {
 		d.Args = append(d.Args, fmt.Sprint("--rotation-days=", cfg.RotationDays))
 	}
+	if cfg.AuditKeepDays > 0 {
+		d.Args = append(d.Args, fmt.Sprint("--audit-keep-days=", cfg.AuditKeepDays))
+	}
 	for _, name := range slices.Sorted(maps.Keys(keySources)) {
 		d.Args = append(d.Args, "--service-keys="+keySources[name]+"="+locatePublicKeys(data, name))
 	}

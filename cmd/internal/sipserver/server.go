@@ -217,6 +217,7 @@ func (p *process) serve(ctx context.Context) (err error) {
 	calls := run.NewGroup(ctx)
 	defer context.AfterFunc(services.Context(), func() { _ = calls.Stop() })() // Wait returns the same error
 	calls.Go("gateway", g.Run)
+	p.ReportStorage(service.SIPData(p.Dir, p.settings.Database), nil)
 	if err := p.Backups.Start(calls, backups.TargetOf(service.SIPData(p.Dir, p.settings.Database)), p.Version, p.Log); err != nil {
 		return errors.Join(err, calls.Stop())
 	}

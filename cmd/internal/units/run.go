@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/growth"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/system/sdnotify"
@@ -140,8 +141,9 @@ func (p *publisher) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, "ok\n") // the client may have disconnected
 }
 
-// publish opens the shared sockets to the users that can reach them, and copies the certificate and
-// the backup status. The error wraps fs.ErrNotExist until all sockets exist.
+// publish opens the shared sockets to the users that can reach them, and copies the certificate, the
+// storage report and the backup status.
+// The error wraps fs.ErrNotExist until all sockets exist.
 func (p *publisher) publish() (err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -154,6 +156,9 @@ func (p *publisher) publish() (err error) {
 	}
 	if certificate, readErr := os.ReadFile(known.CertificateFile(private)); readErr == nil {
 		err = errors.Join(err, putPublic(known.CertificateFile(public), certificate))
+	}
+	if sizes, readErr := os.ReadFile(filepath.Join(private, growth.FileName)); readErr == nil {
+		err = errors.Join(err, putPublic(filepath.Join(public, growth.FileName), sizes))
 	}
 	statuses, _ := filepath.Glob(filepath.Join(datadir.BackupState(private), "*-status.json")) // the pattern is valid
 	for _, file := range statuses {

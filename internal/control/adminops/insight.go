@@ -28,11 +28,19 @@ type RecentLogs struct {
 
 // StorageUse is the space that the installation occupies.
 type StorageUse struct {
-	DatabaseBytes  int64     `json:"databaseBytes" doc:"The appliance's database, which includes the messages and the history."`
-	Recordings     int       `json:"recordings"`
-	RecordingBytes int64     `json:"recordingBytes" doc:"Tracks and videos, on disk or in the bucket."`
-	Disks          []DiskUse `json:"disks" nullable:"false"`
-	Unreachable    []string  `json:"unreachable" nullable:"false"`
+	DatabaseBytes  int64      `json:"databaseBytes" doc:"The appliance's database, which includes the messages and the history."`
+	Recordings     int        `json:"recordings"`
+	RecordingBytes int64      `json:"recordingBytes" doc:"Tracks and videos, on disk or in the bucket."`
+	Stores         []StoreUse `json:"stores" nullable:"false" doc:"As the answering node has last measured them."`
+	Disks          []DiskUse  `json:"disks" nullable:"false"`
+	Unreachable    []string   `json:"unreachable" nullable:"false"`
+}
+
+// StoreUse describes a store that grows with use.
+type StoreUse struct {
+	Name       string `json:"name"`
+	Bytes      int64  `json:"bytes"`
+	LimitBytes int64  `json:"limitBytes,omitempty" doc:"The size at which it refuses writes."`
 }
 
 // DiskUse describes a file system of a node.

@@ -28,6 +28,7 @@ const (
 	MediaAddressWrong    Kind = "media_address_wrong"
 	MailFailing          Kind = "mail_failing"
 	SettingsNotApplied   Kind = "settings_not_applied"
+	StorageFull          Kind = "storage_full"
 )
 
 // The kinds of advice, which never changes the status of /readyz.
@@ -39,6 +40,7 @@ const (
 	PortCollision       Kind = "port_collision"
 	RecoveryKitOutdated Kind = "recovery_kit_outdated"
 	SealKeyBesideData   Kind = "seal_key_beside_data"
+	StorageLow          Kind = "storage_low"
 	TrunkFailing        Kind = "trunk_failing"
 	UpdateAvailable     Kind = "update_available"
 	UpdateCheckFailed   Kind = "update_check_failed"
@@ -51,11 +53,11 @@ var (
 		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied, ServiceFailing,
 		BackupLinesOverlap,
 		LocalCopyUnusable,
-		ClockWrong, MediaAddressWrong,
+		ClockWrong, MediaAddressWrong, StorageFull,
 	}
 	adviceKinds = []Kind{
 		BackupNotConfigured, BackupFailed, CertificateWarning, DomainsDiffer, PortCollision, SealKeyBesideData,
-		UpdateAvailable, UpdateCheckFailed, UpgradeFailed, RecoveryKitOutdated, TrunkFailing,
+		UpdateAvailable, UpdateCheckFailed, UpgradeFailed, RecoveryKitOutdated, TrunkFailing, StorageLow,
 	}
 )
 

@@ -80,7 +80,7 @@ func (d *Data) Store() store.Config {
 	if !d.HasDatabase() {
 		return store.Config{}
 	}
-	return store.Config{Database: cmp.Or(d.Database, filepath.Join(d.Dir, d.Name+".db")), Domains: d.Domains}
+	return store.Config{Database: cmp.Or(d.Database, filepath.Join(d.Dir, d.Name+".db")), Domains: d.Domains, Service: d.Name}
 }
 
 // IsEnabled reports whether the appliance should run the service now.

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
@@ -91,7 +92,12 @@ type Meetings struct {
 
 	releaser    *memoryReleaser // observes SFU events on their way to signaling
 	endSessions func() error
+
+	recordingSpaceLow atomic.Bool
 }
+
+// SetRecordingSpaceLow warns the hosts who join from now on, or ends that.
+func (m *Meetings) SetRecordingSpaceLow(low bool) { m.recordingSpaceLow.Store(low) }
 
 // Open opens the media port and starts the signaling service.
 func Open(cfg Config) (_ *Meetings, err error) {
@@ -119,7 +125,7 @@ func Open(cfg Config) (_ *Meetings, err error) {
 			return nil, fmt.Errorf("recording.directory: %w", err)
 		}
 		closers.Add(m.Recorder.Close)
-		signals.Recorder, signals.Connector = newTranscriber(cfg, media), cfg.Connector
+		signals.Recorder, signals.Connector = newTranscriber(cfg, media, &m.recordingSpaceLow), cfg.Connector
 	}
 	signals.Policy = struct {
 		signaling.Policy

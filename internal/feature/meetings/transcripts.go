@@ -22,16 +22,20 @@ type transcriber struct {
 	log       *slog.Logger
 	warnings  rate.Sometimes
 	lost      atomic.Int64
+	spaceLow  *atomic.Bool
 }
+
+// IsSpaceLow reports whether a recording may soon stop for lack of space.
+func (t *transcriber) IsSpaceLow() bool { return t.spaceLow.Load() }
 
 type transcriptStats struct {
 	Lost int64 `metric:"lost_captions_total" help:"Final captions of recorded meetings that could not be added to a transcript."`
 }
 
-func newTranscriber(cfg Config, media *signaling.NodeMedia) *transcriber {
+func newTranscriber(cfg Config, media *signaling.NodeMedia, spaceLow *atomic.Bool) *transcriber {
 	t := &transcriber{
 		NodeMedia: media, directory: datadir.Recordings(cfg.DataDir, cfg.Settings.Recording.Directory),
-		log: cfg.Log, warnings: rate.Sometimes{Interval: time.Minute},
+		log: cfg.Log, warnings: rate.Sometimes{Interval: time.Minute}, spaceLow: spaceLow,
 	}
 	obs.Expose(cfg.Metrics, "sotto_transcripts", func() (transcriptStats, error) { return transcriptStats{t.lost.Load()}, nil })
 	return t

@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/periodic"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/signaling"
@@ -58,6 +59,15 @@ type Events struct {
 func OpenEvents(cfg EventsConfig) (_ *Events, err error) {
 	e := &Events{log: newActivityLog(cfg)}
 	e.Activity, e.Usage, e.Close = e.log.Log, e.log.usage.Recorder, e.close
+	if days := cfg.Settings.Activity.UsageKeepDays; days > 0 {
+		job := &periodic.Job{
+			Name: "usage_retention", Interval: time.Hour, FirstDelay: time.Second,
+			Do:      func(ctx context.Context) error { return e.Usage.DeleteExpired(ctx, time.Now(), days) },
+			OnError: func(err error) { cfg.Log.Warn("cannot delete expired usage totals", "err", err) },
+		}
+		cfg.Metrics.ExposeJob(job)
+		e.AddTask("usage retention", job.Run)
+	}
 	// A crash of a single node ends all meetings without an event; receivers learn of it from the next
 	// start. Meetings outlive an upgrade, and the processes of a cluster.
 	announceStart := !cfg.Successor && cfg.Cluster == nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/client/connectorauth"
+	"github.com/sotto-edge/sotto/internal/feature/recording/library"
 	"github.com/sotto-edge/sotto/internal/format/transcript"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/kms/link"
@@ -186,6 +187,7 @@ type session struct {
 	resumed           bool
 	transcribes       bool           // the connector accepts captions
 	escrow, mediaKeys []escrowRecord // not written yet
+	fileKeys          []escrowRecord
 
 	recording, account string // in the catalog; empty until the file key has arrived
 	attached           bool
@@ -240,6 +242,12 @@ func (s *session) SetFileKey(ctx context.Context, recording, account string, sea
 		return &wire.Error{Code: wire.Forbidden, Message: err.Error()}
 	} else if err != nil {
 		return err
+	}
+	if r.FileKeyEscrow != nil { // an earlier connector returns none
+		s.fileKeys = append(s.fileKeys, *r.FileKeyEscrow)
+		if err := s.flushRecords(); err != nil {
+			return err
+		}
 	}
 	s.recording, s.account = recording, account
 	if err = s.attach(ctx); errors.Is(err, admin.ErrNotFound) {
@@ -296,7 +304,8 @@ func (s *session) flushRecords() error {
 	if s.dir == "" {
 		return nil
 	}
-	return errors.Join(appendRecords(filepath.Join(s.dir, escrowFile), &s.escrow), appendRecords(filepath.Join(s.dir, mediaKeysFile), &s.mediaKeys))
+	return errors.Join(appendRecords(filepath.Join(s.dir, escrowFile), &s.escrow), appendRecords(filepath.Join(s.dir, mediaKeysFile), &s.mediaKeys),
+		appendRecords(filepath.Join(s.dir, library.FileKeyEscrow), &s.fileKeys))
 }
 
 // appendRecords moves records to the end of a file, one per line.

@@ -75,12 +75,13 @@ type response struct {
 	// DialKMS interrupts a call to ask for a new connection to the KMS, which replaces the previous one.
 	DialKMS bool `json:"dialKms,omitempty"`
 
-	KeyPackage string         `json:"keyPackage,omitempty"`
-	Escrow     *escrowRecord  `json:"escrow,omitempty"`
-	MediaKeys  []escrowRecord `json:"mediaKeys,omitempty"` // epochs under the file key
-	FileKey    []byte         `json:"fileKey,omitempty"`   // under the connector's key
-	Proof      string         `json:"proof,omitempty"`     // of a KeyPackage or an offer
-	Video      *videoReport   `json:"video,omitempty"`     // follows the video's binary messages
+	KeyPackage    string         `json:"keyPackage,omitempty"`
+	Escrow        *escrowRecord  `json:"escrow,omitempty"`
+	MediaKeys     []escrowRecord `json:"mediaKeys,omitempty"` // epochs under the file key
+	FileKeyEscrow *escrowRecord  `json:"fileKeyEscrow,omitempty"`
+	FileKey       []byte         `json:"fileKey,omitempty"` // under the connector's key
+	Proof         string         `json:"proof,omitempty"`   // of a KeyPackage or an offer
+	Video         *videoReport   `json:"video,omitempty"`   // follows the video's binary messages
 
 	Transcribes bool             `json:"transcribes,omitempty"` // with an epoch: the connector accepts request.Caption
 	Line        *transcript.Line `json:"line,omitempty"`        // the ciphertexts of a caption

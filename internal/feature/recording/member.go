@@ -147,7 +147,7 @@ func (m *member) sealMediaKeys(epochs ...escrowedEpoch) (records []escrowRecord,
 }
 
 // acceptFileKey opens the key that the admitting host has signed. It returns the epochs so far under
-// that key, and the key under the connector's own.
+// that key, and the key under the connector's own and in the escrow.
 func (m *member) acceptFileKey(v vault, k sealedFileKey) (r response, err error) {
 	fileKey, err := m.inbox.Open(fileKeyPurpose+k.Recording, k.Sealed)
 	if err != nil {
@@ -162,6 +162,7 @@ func (m *member) acceptFileKey(v vault, k sealedFileKey) (r response, err error)
 		return r, err
 	}
 	m.mediaKey, r.FileKey = mediaKey, v.seal(m.assignment.Room, k.Recording, fileKey)
+	r.FileKeyEscrow = m.key.sealFileKey(fileKey)
 	r.MediaKeys, err = m.sealMediaKeys(m.backlog...)
 	m.backlog = nil
 	return r, err

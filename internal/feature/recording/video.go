@@ -24,6 +24,9 @@ func ExportVideo(ctx context.Context, keys KeySource, src string, x compose.Expo
 	if x.Parts, err = library.FindParts(src); err != nil {
 		return 0, err
 	}
+	if plain, encrypted, ok := library.FindRemainingVideos(x.Parts); ok {
+		return exportRemainingVideo(ctx, keys, x.Parts, plain, encrypted, x.Output)
+	}
 	ffmpeg, err := compose.FindFFmpeg(ctx)
 	if err != nil {
 		return 0, err

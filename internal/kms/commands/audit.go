@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/wire"
@@ -52,20 +53,6 @@ func (q auditQuery) matches(r audit.Row) bool {
 	return strings.HasPrefix(r.Event, q.Event) && strings.HasPrefix(r.Actor, q.Actor) && (q.Outcome == "" || q.Outcome == r.Outcome)
 }
 
-type auditRecord struct {
-	Row      int64         `json:"row"`
-	Time     time.Time     `json:"time"`
-	Event    string        `json:"event"`
-	Outcome  audit.Outcome `json:"outcome"`
-	Actor    string        `json:"actor,omitempty"`
-	Client   string        `json:"client,omitempty"`
-	Service  string        `json:"service,omitempty"`
-	Via      string        `json:"via,omitempty"`
-	Object   string        `json:"object,omitempty"`
-	Resource string        `json:"resource,omitempty"`
-	Reason   string        `json:"reason,omitempty"`
-}
-
 type auditPage struct {
 	Records []json.RawMessage `json:"records"`
 	Next    int64             `json:"next,omitempty"` // the before of the next page
@@ -96,7 +83,7 @@ func scanAudit(tx *store.Tx, org string, q auditQuery) (auditPage, error) {
 		}
 		for _, r := range rows {
 			if q.matches(r) {
-				text, err := json.Marshal(auditRecord{r.Seq, r.At.UTC(), r.Event, r.Outcome, r.Actor, r.Client, r.Service, r.Via, r.Object, r.Resource, r.Reason})
+				text, err := json.Marshal(auditarchive.NewRecord(r))
 				if size += len(text) + 1; err != nil || size > maxPageBytes || len(page.Records) == q.Limit {
 					return page, err
 				}

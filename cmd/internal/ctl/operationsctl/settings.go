@@ -103,6 +103,7 @@ func (c settingsApply) changeSettings(client *ctl.Client, values map[string]any)
 
 var retainedItems = map[string]string{
 	"backup.keep_days": "backup sets", "history.keep_days": "past meetings", "recording.keep_days": "recordings", "sip.cdr_keep_days": "call records",
+	"recording.tracks_keep_days": "recordings' tracks", "identity.audit_keep_days": "audit records",
 }
 
 func (c settingsApply) confirmDeletions(client *ctl.Client, admin *apiclient.Client, values map[string]any) error {

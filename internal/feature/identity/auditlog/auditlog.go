@@ -1,4 +1,4 @@
-// Package auditlog serves searches of the audit log, which package core writes.
+// Package auditlog serves searches of the audit log, which package core writes, and deletes its old records.
 package auditlog
 
 import (
@@ -58,6 +58,7 @@ func New(core *core.Core) *Log {
 
 // Register adds the operations to the API.
 func (l *Log) Register(api huma.API) {
+	l.registerCount(api)
 	huma.Register(api, route.Describe("audit", http.MethodGet, "/v1/audit", "List audit records, by default oldest first", route.Needs{Level: route.SignedInOrOperator, Right: policy.Audit}, 200, 400, 404),
 		func(ctx context.Context, in *auditPage) (*route.Body[wire.Records], error) {
 			return route.Respond(l.listRecords(ctx, in))

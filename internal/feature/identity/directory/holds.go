@@ -3,6 +3,7 @@ package directory
 import (
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -37,43 +38,83 @@ var (
 // only the appliance opens requests, and it may reach another instance of the service.
 type holdChecker struct{ core *core.Core }
 
-// requireNoHold fails if a hold covers an account or the appliance does not answer. It succeeds if
-// no appliance has ever asked for checks.
-func (h holdChecker) requireNoHold(ctx context.Context, account string) error {
-	checkers, err := core.Read(ctx, h.core, func(tx *store.Tx) (int64, error) { return core.ReadCounter(tx, checkerCounter) })
-	if err != nil || checkers == 0 {
-		return err
-	}
-	check := id.Secret()
-	if err := h.core.Update(ctx, func(tx *store.Tx) error {
-		if _, err := tx.Exec(insertHoldCheck, check, account, store.Micros(h.core.Now().Add(time.Hour))); err != nil {
-			return err
+// NewHoldFinder returns a function that selects the accounts that a legal hold covers.
+func NewHoldFinder(c *core.Core) func(context.Context, []string) ([]string, error) {
+	return func(ctx context.Context, accounts []string) (all []string, _ error) {
+		for batch := range slices.Chunk(accounts, holdcheck.MaxChecks) {
+			held, err := holdChecker{c}.findHeld(ctx, batch)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, held...)
 		}
-		return h.core.PublishChange(tx, "", "")
-	}); err != nil {
-		return err
+		return all, nil
 	}
-	err = h.awaitAnswer(ctx, check)
-	_ = h.core.Update(ctx, func(tx *store.Tx) error { // otherwise a later check deletes it
-		_, err := tx.Exec(deleteHoldChecks, check, store.Micros(h.core.Now()))
-		return err
-	})
+}
+
+// requireNoHold fails if a hold covers an account or the appliance does not answer.
+func (h holdChecker) requireNoHold(ctx context.Context, account string) error {
+	held, err := h.findHeld(ctx, []string{account})
+	if len(held) > 0 {
+		return problem.Coded(http.StatusConflict, "legal_hold", "the account is under a legal hold", "release the hold first")
+	}
 	return err
 }
 
-func (h holdChecker) awaitAnswer(ctx context.Context, check string) error {
+// findHeld fails if the appliance does not answer. It finds none if no appliance has ever asked for checks.
+func (h holdChecker) findHeld(ctx context.Context, accounts []string) ([]string, error) {
+	checkers, err := core.Read(ctx, h.core, func(tx *store.Tx) (int64, error) { return core.ReadCounter(tx, checkerCounter) })
+	if err != nil || checkers == 0 {
+		return nil, err
+	}
+	checks := map[string]string{}
+	for _, account := range accounts {
+		checks[id.Secret()] = account
+	}
+	if err := h.core.Update(ctx, func(tx *store.Tx) error {
+		for check, account := range checks {
+			if _, err := tx.Exec(insertHoldCheck, check, account, store.Micros(h.core.Now().Add(time.Hour))); err != nil {
+				return err
+			}
+		}
+		return h.core.PublishChange(tx, "", "")
+	}); err != nil {
+		return nil, err
+	}
+	held, err := h.awaitAnswers(ctx, checks)
+	_ = h.core.Update(ctx, func(tx *store.Tx) error { // otherwise a later check deletes them
+		for check := range checks {
+			if _, err := tx.Exec(deleteHoldChecks, check, store.Micros(h.core.Now())); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return held, err
+}
+
+// awaitAnswers takes the accounts by the IDs of their checks.
+func (h holdChecker) awaitAnswers(ctx context.Context, checks map[string]string) (held []string, err error) {
 	waiting, cancel := context.WithTimeout(ctx, holdCheckTimeout)
 	defer cancel()
-	for run.Sleep(waiting, holdPollInterval) {
-		var answered, held bool
-		err := h.core.View(ctx, func(tx *store.Tx) error { return tx.One(getHoldAnswer, []any{check}, &answered, &held) })
-		if held {
-			return problem.Coded(http.StatusConflict, "legal_hold", "the account is under a legal hold", "release the hold first")
-		} else if err != nil || answered {
-			return err
+	for answered := false; run.Sleep(waiting, holdPollInterval); {
+		err = h.core.View(ctx, func(tx *store.Tx) error {
+			held = nil
+			for check, account := range checks {
+				var isHeld bool
+				if err := tx.One(getHoldAnswer, []any{check}, &answered, &isHeld); err != nil || !answered {
+					return err
+				} else if isHeld {
+					held = append(held, account)
+				}
+			}
+			return nil
+		})
+		if err != nil || answered {
+			return held, err
 		}
 	}
-	return problem.New(http.StatusServiceUnavailable, "the appliance has not answered whether a legal hold covers the account", "try again when the appliance and its database are running")
+	return nil, problem.New(http.StatusServiceUnavailable, "the appliance has not answered whether a legal hold covers the account", "try again when the appliance and its database are running")
 }
 
 func (h holdChecker) register(api huma.API) {

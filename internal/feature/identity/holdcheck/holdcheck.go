@@ -20,3 +20,11 @@ type HoldChecks struct {
 type HoldAnswers struct {
 	Held map[string]bool `json:"held,omitempty" maxProperties:"100" doc:"Whether a legal hold covers the account, by the ID of the check."`
 }
+
+// AuditCountPath returns an AuditCount for the query parameter "before". It is restricted like Path.
+const AuditCountPath = issuer.StatusPath + "/audit-count"
+
+// AuditCount is the number of audit records that a retention would delete if no hold applied.
+type AuditCount struct {
+	Records int64 `json:"records"`
+}

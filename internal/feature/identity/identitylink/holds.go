@@ -62,3 +62,11 @@ func (l *Link) answerOpenChecks(ctx context.Context, holds Holds) error {
 		}
 	}
 }
+
+// CountAuditRecords returns the number of the identity service's audit records from before a time.
+func (l *Link) CountAuditRecords(ctx context.Context, before time.Time) (int64, error) {
+	var count holdcheck.AuditCount
+	identity := rpc.Client{Send: l.Feed.Do, Timeout: lookupTimeout, MaxResponseBytes: 4 << 10}
+	err := identity.Call(ctx, http.MethodGet, "http://identity"+holdcheck.AuditCountPath+"?before="+before.UTC().Format(time.RFC3339), nil, &count)
+	return count.Records, err
+}

@@ -35,6 +35,12 @@ var (
 	getChunk    = Domain.Query(`SELECT name FROM msg_chunk WHERE file = ? AND position = ?`)
 )
 
+// SumCharges returns the size of all files, as the total quota counts it.
+func SumCharges(tx *store.Tx) (bytes int64, err error) {
+	err = tx.One(sumTotal, nil, &bytes)
+	return bytes, err
+}
+
 // Start reserves quota for an upload. For an upload that exists, it returns the progress.
 func (s *Service) Start(ctx context.Context, who Requester, space, id string, size int64) (out wire.Upload, err error) {
 	if size > wire.MaxFileBytes {

@@ -6,18 +6,22 @@ package insight
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"sync"
 	"syscall"
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/component"
+	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/logring"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
 // Config configures [New].
@@ -31,18 +35,26 @@ type Config struct {
 	// SumVideos returns the size of the encrypted videos, which Recordings does not list.
 	SumVideos func(*store.Tx) (int64, error)
 	Routing   *member.Routing // nil on a single node
+
+	Limited []LimitedStore
+	Log     *slog.Logger
+	Metrics *obs.Metrics
 }
 
 // Service implements adminops.Insight.
 type Service struct {
+	component.Parts
+	stores    *stores
 	cfg       Config
 	peerLogs  proxy.Procedure[adminops.LogQuery, adminops.RecentLogs]
 	peerDisks proxy.Procedure[struct{}, []adminops.DiskUse]
 }
 
-// New returns a Service, which also answers the other nodes.
+// New returns a Service, which also answers the other nodes. The caller runs its Parts.
 func New(cfg Config) *Service {
 	s := &Service{cfg: cfg}
+	s.stores = openStores(&s.cfg, &s.Parts)
+	s.Findings = func(context.Context) []health.Fault { return s.stores.listFindings(s.listOwnDisks()) }
 	if cfg.Routing != nil {
 		s.peerLogs = proxy.NewProcedure(cfg.Routing.Proxy, "logs", func(ctx context.Context, q adminops.LogQuery) (adminops.RecentLogs, error) {
 			return s.listOwnLogs(ctx, q), nil
@@ -112,7 +124,7 @@ func (s *Service) GetStorage(ctx context.Context) (use adminops.StorageUse, err 
 			return use, err
 		}
 	}
-	use.Disks = s.listOwnDisks()
+	use.Stores, use.Disks = s.stores.list(), s.listOwnDisks()
 	if s.cfg.Routing != nil {
 		others, err := member.Gather(ctx, s.cfg.Routing, s.peerDisks, struct{}{})
 		use.Disks, use.Unreachable = append(use.Disks, slices.Concat(others...)...), append(use.Unreachable, listUnreachable(err)...)

@@ -32,7 +32,10 @@ func listPeriods(c config.Config) map[string]int {
 		"backup.keep_days":    c.Backup.KeepDays,
 		"history.keep_days":   c.History.KeepDays,
 		"recording.keep_days": cmp.Or(c.Recording.KeepDays, forever),
-		"sip.cdr_keep_days":   cmp.Or(c.SIP.KeepDays, forever),
+
+		"recording.tracks_keep_days": cmp.Or(c.Recording.TracksKeepDays, forever),
+		"identity.audit_keep_days":   cmp.Or(c.Identity.AuditKeepDays, forever),
+		"sip.cdr_keep_days":          cmp.Or(c.SIP.KeepDays, forever),
 	}
 }
 

@@ -122,11 +122,19 @@ func (b *Bucket) Get(ctx context.Context, dir, name string) (io.ReadSeekCloser, 
 
 // Remove removes the files of a directory.
 func (b *Bucket) Remove(ctx context.Context, dir string) error {
+	return b.RemoveMatching(ctx, dir, func(string) bool { return true })
+}
+
+// RemoveMatching removes the files of a directory whose names match.
+func (b *Bucket) RemoveMatching(ctx context.Context, dir string, matches func(name string) bool) error {
 	files, err := b.List(ctx, dir)
 	if err != nil {
 		return err
 	}
 	for _, f := range files {
+		if !matches(f.Name) {
+			continue
+		}
 		if err := b.Client.RemoveObject(ctx, b.Bucket, path.Join(b.Prefix, dir, f.Name), minio.RemoveObjectOptions{}); err != nil {
 			return fmt.Errorf("bucket: remove %s/%s: %w", dir, f.Name, err)
 		}

@@ -9,6 +9,7 @@ import (
 	"mime"
 	"net/http"
 	"path"
+	"slices"
 	"strconv"
 
 	"github.com/sotto-edge/sotto/control/admin"
@@ -117,6 +118,9 @@ func (d download) writeArchive(ctx context.Context, w io.Writer) error {
 			}
 			return err
 		})
+	}
+	if err == nil && slices.ContainsFunc(d.chain, func(p Part) bool { return p.TracksDeleted }) {
+		err = d.addRemainingVideo(ctx, add)
 	}
 	if err != nil {
 		return err

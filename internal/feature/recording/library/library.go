@@ -70,12 +70,13 @@ type Config struct {
 	// FindNode returns a running node of a region, or "". It is nil on a single node.
 	FindNode func(region string) string
 
-	Directory string         // empty: this node stores no recordings
-	Available func() int64   // bytes that may still be written there
-	Bucket    *bucket.Bucket // nil: recordings stay on their nodes
-	Keep      time.Duration  // after the end of a recording; 0: for ever
-	Database  Database
-	Accounts  Accounts
+	Directory  string         // empty: this node stores no recordings
+	Available  func() int64   // bytes that may still be written there
+	Bucket     *bucket.Bucket // nil: recordings stay on their nodes
+	Keep       time.Duration  // after the end of a recording; 0: for ever
+	KeepTracks time.Duration  // likewise
+	Database   Database
+	Accounts   Accounts
 	// Credentials checks host tokens and download tickets.
 	Credentials credential.Checker
 	// CanReadMessage reports whether an account can read a message of a space. It may be nil.
@@ -141,6 +142,9 @@ func New(cfg Config) *Library {
 		}
 	}
 	addJob(l, "recording_retention", retentionInterval, l.deleteExpired)
+	if cfg.KeepTracks > 0 {
+		addJob(l, "recording_tracks", retentionInterval, func(ctx context.Context) error { return l.deleteExpiredTracks(ctx, time.Now().Add(-cfg.KeepTracks)) })
+	}
 	return l
 }
 

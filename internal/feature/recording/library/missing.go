@@ -10,8 +10,8 @@ import (
 
 // readsLocally reports whether this node reads a directory from its disk or the bucket, and not from
 // another node.
-func (a accountAPI) readsLocally(d catalog.Directory) bool {
-	return d.Node == a.cfg.Node || a.cfg.Cluster == nil || d.InBucket && a.cfg.Bucket != nil
+func (l *Library) readsLocally(d catalog.Directory) bool {
+	return d.Node == l.cfg.Node || l.cfg.Cluster == nil || d.InBucket && l.cfg.Bucket != nil
 }
 
 // isVideoGone asks the storage, because the catalog does not learn of objects that leave the bucket.

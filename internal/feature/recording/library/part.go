@@ -36,6 +36,8 @@ type Part struct {
 	NoFFmpeg       bool   // on its node
 	InBucket       bool   // Node reads it from the bucket
 	Journaled      bool   `json:",omitempty"` // in the catalog: its journal is current; with InBucket: it is read from that
+	TracksDeleted  bool   `json:",omitempty"`
+	EscrowsFileKey bool   `json:",omitempty"`
 	// Videos are those of the recording that ends with this part, by their number of parts, which
 	// grows when an unreachable node returns.
 	Videos map[int]Video
@@ -111,7 +113,17 @@ func readPart(dir string) (Part, error) {
 			}
 		}
 	}
+	if p.TracksDeleted, p.EscrowsFileKey = hasFile(dir, tracksMarker), hasFile(dir, FileKeyEscrow); p.TracksDeleted {
+		p.Bytes = 0
+	}
 	return p, nil
+}
+
+// MeasureParts returns the duration of a recording, given the directories of its parts.
+func MeasureParts(dirs []string) time.Duration {
+	first, _ := readPart(dirs[0]) // FindParts has read them
+	last, _ := readPart(dirs[len(dirs)-1])
+	return last.Started.Sub(first.Started) + last.Duration
 }
 
 // index lists the parts in a directory. It parses a manifest again only after it has changed.

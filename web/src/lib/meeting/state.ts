@@ -101,6 +101,7 @@ export interface State {
   /** @internal The mids of the slots whose frames arrive and cannot be decrypted. */
   droppedSlots?: readonly string[];
   canRecord: boolean; // this server does
+  recordingSpaceLow: boolean;
   guard: Guard | null; // what the hosts have allowed; null if the room is not guarded
   door: Door; // who else may come in
   knocks: readonly Knocker[]; // who waits for a host; hosts know, others see none
@@ -210,7 +211,7 @@ export function initialState(name: string, language: string, look = plainLook): 
     devices: unlistedDevices, code: '', when: null, scheduled: null, planned: null, lobby: '', unencryptedWait: '', lobbyDisconnected: false, retryInSeconds: 0,
     me: '', role: 'participant', people: [], slots: [], speaker: '', spoke: '', encryption: initialEncryption, consent: initialConsent,
     application: null,
-    recording: notRecorded, ...noRecordingWarnings, canRecord: false, recordingBusy: false, door: open, guard: null, knocks: [], dialIn: {}, calls: [],
+    recording: notRecorded, ...noRecordingWarnings, canRecord: false, recordingSpaceLow: false, recordingBusy: false, door: open, guard: null, knocks: [], dialIn: {}, calls: [],
     own: { microphone: nothing, camera: nothing, screen: nothing },
     link: 'joining', media: 'connecting', receivers: 0, soundBlocked: false, interruptedStream: '',
     breakouts: together, breakout: '', reactions: [], captionsIn: '', captions: [],
@@ -360,7 +361,7 @@ function joined(s: State, reply: JoinOK): State {
   return {
     ...s, screen: 'meeting', busy: '', problem: '', lobby: '', link: 'open',
     room: reply.room, me: reply.participant, role: reply.role, people: readRoster(reply.roster), slots: [], droppedSlots: [], speaker: '', spoke: '', quality: {}, own,
-    recording: reply.recording ?? notRecorded, ...noRecordingWarnings, canRecord: reply.canRecord ?? false, hasWhiteboard: !!reply.limits?.whiteboardBytes, recordingBusy: false,
+    recording: reply.recording ?? notRecorded, ...noRecordingWarnings, canRecord: reply.canRecord ?? false, recordingSpaceLow: reply.recordingSpaceLow ?? false, hasWhiteboard: !!reply.limits?.whiteboardBytes, recordingBusy: false,
     door: reply.door ?? open, guard: reply.guard ?? null, knocks: reply.knocks ?? [], breakouts: readBreakouts(reply.breakouts), breakout: '',
     calls: [], reactions: [], captions: [], mine: [...s.mine, reply.participant],
     encryption: { ...initialEncryption, pin: s.encryption.pin, log: s.encryption.log, alarms: s.encryption.alarms, alarmCounts: s.encryption.alarmCounts },

@@ -3,8 +3,10 @@ import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import { useNames } from '../accounts/names';
 import { NameCell } from '../accounts/parts';
+import type { Admin } from '../api/schema';
 import { UnreachableNodes } from '../appliance/unreachable';
 import { hasFeature, hasPermission } from '../session';
+import { SettingsCard } from '../settings/card';
 import {
   Card, DataTable, Loaded, PageHeader, Stats, adminPermissions, api, definePage, formatBytes, formatDate, formatNumber, formatPercent, missing, useQuery,
 } from '../ui';
@@ -14,6 +16,28 @@ const spaces = consoleText('messaging/spaces');
 
 function DiskMeter({ used }: { used: number }): VNode {
   return <><meter class="insight-meter" aria-label={t('used')} value={used} low={0.8} high={0.9} optimum={0} />{formatPercent(used)}</>;
+}
+
+/** The configuration keys that shrink each store, or the kind of its bound. */
+const bounds: Record<string, string> = {
+  recordings: 'recording.keep_days recording.tracks_keep_days', history: 'history.keep_days', activity: 'activity.keep_days', usage: 'activity.usage_keep_days',
+  identity_audit: 'identity.audit_keep_days', kms_audit: 'kms.audit_keep_days', call_records: 'sip.cdr_keep_days', kms_audit_archives: 'moving',
+  files: 'messages', messages: 'messages', search: 'messages', whiteboards: 'messages', webhooks: 'itself', rooms: 'never', accounts: 'never', keys: 'never',
+};
+
+function Stores({ stores }: { stores: readonly Admin['StoreUse'][] }): VNode {
+  const describeBound = (bound = '') => (bound.includes('.') ? bound.split(' ').map((key) => <div key={key}><code>{key}</code></div>) : bound ? t.value('by', bound) : missing);
+  return (
+    <Card title={t('stores')} description={t('storesHint')}>
+      <DataTable label={t('stores')} rows={stores.toSorted((a, b) => b.bytes - a.bytes)} rowKey={({ name }) => name} empty={missing}
+        columns={[
+          { header: t('what'), cell: (row) => t.value('store', row.name) },
+          { header: t('size'), kind: 'number', cell: (row) => formatBytes(row.bytes) },
+          { header: t('limit'), kind: 'nowrap', cell: (row) => (row.limitBytes ? <DiskMeter used={Math.min(1, row.bytes / row.limitBytes)} /> : missing) },
+          { header: t('shrink'), cell: (row) => describeBound(bounds[row.name]) },
+        ]} />
+    </Card>
+  );
 }
 
 const fetchSpaces = () => api.get('/admin/v1/messaging/storage');
@@ -45,7 +69,7 @@ function Storage(): VNode {
   return (
     <>
       <PageHeader title={t('title')} description={t('description')} />
-      <Loaded query={query}>{({ databaseBytes, recordings, recordingBytes, disks, unreachable }) => (
+      <Loaded query={query}>{({ databaseBytes, recordings, recordingBytes, stores, disks, unreachable }) => (
         <>
           <UnreachableNodes nodes={unreachable} />
           <Stats items={[
@@ -62,8 +86,12 @@ function Storage(): VNode {
                 { header: t('size'), kind: 'number', cell: (row) => formatBytes(row.totalBytes) },
               ]} />
           </Card>
+          <Stores stores={stores} />
         </>
       )}</Loaded>
+      {hasFeature('accounts') && hasPermission('config:read') && (
+        <SettingsCard title={t('retention')} fields={[{ key: 'identity.audit_keep_days', label: t('audit'), hint: t('auditHint') }]} />
+      )}
       {showsSpaces && <Loaded query={messaging}>{(storage) => storage && <LargestSpaces storage={storage} />}</Loaded>}
     </>
   );

@@ -85,12 +85,12 @@ function toggleFullscreen(): void {
   (document.fullscreenElement ? document.exitFullscreen() : document.documentElement.requestFullscreen()).catch(() => undefined);
 }
 
-function listRecordingActions(app: App, { role, room, canRecord, recording, recordingBusy }: State): MenuEntry[] {
+function listRecordingActions(app: App, { role, room, canRecord, recording, recordingBusy, recordingSpaceLow }: State): MenuEntry[] {
   const isHost = role === 'host';
   const entries: MenuEntry[] = [];
   if (isHost && canRecord && !recordingBusy && (recording.active || app.account.allows('recording'))) {
     // Recording has no shortcut, so that a stray keystroke cannot start it.
-    entries.push(null, createItem('record', 'record', t(recording.active ? 'control.record.stop' : 'control.record.start'), () => void app.record(!recording.active)));
+    entries.push(null, createItem('record', 'record', t(recording.active ? 'control.record.stop' : recordingSpaceLow ? 'control.record.spaceLow' : 'control.record.start'), () => void app.record(!recording.active)));
   }
   if (canRecord && (hostToken(room) || (isHost && app.account.state.user))) entries.push(createItem('recordings', 'play', t('recordings.title'), () => app.dialog('recordings')));
   if (isHost && app.streaming.available && hostToken(room) && app.account.allows('broadcasts')) entries.push(createItem('stream', 'broadcast', t('stream.title'), () => app.dialog('stream')));

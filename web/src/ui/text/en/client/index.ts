@@ -42,6 +42,7 @@ export default {
   'plan.repeat.biweekly': 'Every two weeks',
   'plan.repeat.monthly': 'Every month',
   'plan.series': '{repeat} until {day}',
+  'plan.series.endless': '{repeat}, with no end date',
   'plan.transferred': 'Organizer changed',
   'plan.cancelled': 'Meeting canceled',
 
@@ -128,6 +129,7 @@ export default {
   'control.copy': 'Copy link',
   'control.settings': 'Settings',
   'control.record.start': 'Record',
+  'control.record.spaceLow': 'Record (storage almost full)',
   'control.record.stop': 'Stop recording',
   'control.leave': 'Leave',
   'control.more': 'More',

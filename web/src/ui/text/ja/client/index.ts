@@ -43,6 +43,7 @@ export default {
   'plan.repeat.biweekly': '隔週',
   'plan.repeat.monthly': '毎月',
   'plan.series': '{repeat}、{day}まで',
+  'plan.series.endless': '{repeat}、終了日なし',
   'plan.transferred': '主催者を変更しました',
   'plan.cancelled': '会議をキャンセルしました',
 
@@ -129,6 +130,7 @@ export default {
   'control.copy': 'リンクをコピー',
   'control.settings': '設定',
   'control.record.start': '録画',
+  'control.record.spaceLow': '録画（空き容量わずか）',
   'control.record.stop': '録画を停止',
   'control.leave': '退出',
   'control.more': 'その他',

@@ -34,6 +34,8 @@ export default {
   'kind.domains_differ': 'Domains differ',
   'kind.port_collision': 'Port collision',
   'kind.trunk_failing': 'SIP trunk failing',
+  'kind.storage_low': 'Storage almost full',
+  'kind.storage_full': 'Storage limit reached',
   'kind.recovery_kit_outdated': 'Recovery kit outdated',
   'kind.seal_key_beside_data': 'Seal key not protected',
   'kind.update_available': 'New version available',

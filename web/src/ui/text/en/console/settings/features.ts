@@ -39,6 +39,8 @@ export default {
   'hint.recording.max_bytes': 'Recording stops at the limit. 0 means no limit.',
   'label.recording.keep_days': 'Retention (days)',
   'hint.recording.keep_days': 'Older recordings are deleted, including existing ones. 0 keeps them.',
+  'label.recording.tracks_keep_days': 'Retention of separate tracks (days)',
+  'hint.recording.tracks_keep_days': 'Each camera and microphone is stored beside the video, and takes most of the space. 0 keeps them.',
   'label.recording.bucket': 'S3 bucket (optional)',
   'hint.recording.bucket': 'Finished recordings move to https://host/bucket/prefix. Before you change the bucket, copy its objects to the new one.',
   'label.recording.bucket_credentials': 'S3 access key (ID:SECRET)',

@@ -36,6 +36,8 @@ export default {
   'kind.domains_differ': 'ドメインの不一致',
   'kind.port_collision': 'ポートの重複',
   'kind.trunk_failing': 'SIP トランクの障害',
+  'kind.storage_low': 'ストレージの空き容量がわずか',
+  'kind.storage_full': 'ストレージが上限に到達',
   'kind.recovery_kit_outdated': 'リカバリーキットの再発行が必要',
   'kind.seal_key_beside_data': 'シール鍵が未保護',
   'kind.update_available': '新しいバージョンあり',

@@ -41,6 +41,8 @@ export default {
   'hint.recording.max_bytes': '上限に達すると録画が止まります。0 は無制限です。',
   'label.recording.keep_days': '保持期間（日）',
   'hint.recording.keep_days': '期間を過ぎた録画は、既存のものも含めて削除されます。0 は無期限です。',
+  'label.recording.tracks_keep_days': '個別トラックの保持期間（日）',
+  'hint.recording.tracks_keep_days': 'カメラとマイクごとのトラックは動画とは別に保存され、容量の大半を占めます。0 は無期限です。',
   'label.recording.bucket': 'S3 バケット（任意）',
   'hint.recording.bucket': '終了した録画を https://host/bucket/prefix に移動します。バケットを変更する場合は、先にオブジェクトをコピーしてください。',
   'label.recording.bucket_credentials': 'S3 アクセスキー（ID:SECRET）',

@@ -1,0 +1,122 @@
+package insight
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/control/component"
+	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/growth"
+	"github.com/sotto-edge/sotto/internal/telemetry/obs"
+)
+
+const (
+	limitedInterval = 10 * time.Second
+	warnAtPercent   = 80
+	// A disk is low if less than both of these is free.
+	lowDiskPercent = 15
+	lowDiskBytes   = 20 << 30
+)
+
+// LimitedStore is a store that refuses writes at a limit.
+type LimitedStore struct {
+	Name string // of package growth
+	// Measure returns the size and the limit, which is 0 if there is none.
+	Measure func(context.Context) (bytes, limit int64, err error)
+	Remedy  string
+	// SetLow, if not nil, is told whether the store is near its limit.
+	SetLow func(bool)
+}
+
+// stores has the sizes of this node's stores.
+type stores struct {
+	cfg     *Config
+	tables  *growth.Meter
+	limited []*growth.Meter // of Config.Limited
+}
+
+const limitKey = "limit"
+
+func openStores(cfg *Config, parts *component.Parts) *stores {
+	s := &stores{cfg: cfg, tables: &growth.Meter{Interval: growth.TableInterval, Log: cfg.Log, Measure: func(ctx context.Context) (growth.Sizes, error) {
+		return growth.MeasureTables(ctx, cfg.Database.View)
+	}}}
+	parts.AddTask("storage of tables", s.tables.Run)
+	for _, l := range cfg.Limited {
+		meter := &growth.Meter{Interval: limitedInterval, Log: cfg.Log, Measure: func(ctx context.Context) (growth.Sizes, error) {
+			bytes, limit, err := l.Measure(ctx)
+			if err == nil && l.SetLow != nil {
+				l.SetLow(isNearLimit(bytes, limit))
+			}
+			return growth.Sizes{l.Name: bytes, limitKey: limit}, err
+		}}
+		s.limited = append(s.limited, meter)
+		parts.AddTask("storage of "+l.Name, meter.Run)
+		cfg.Metrics.GaugeFunc("sotto_storage_limit_bytes", "Size at which a store refuses writes, or 0 if it has no limit.",
+			func() float64 { return float64(meter.Get()[limitKey]) }, obs.Label{Name: "store", Value: l.Name})
+	}
+	growth.Expose(cfg.Metrics, s.readSizes, growth.ListStores())
+	return s
+}
+
+func isNearLimit(bytes, limit int64) bool { return limit > 0 && bytes >= limit/100*warnAtPercent }
+
+func (s *stores) readSizes() growth.Sizes {
+	sizes := growth.Sizes{}
+	for _, d := range s.cfg.Services.Descriptors().Enabled() {
+		if d.Data.HasDatabase() {
+			maps.Copy(sizes, growth.ReadPublished(datadir.Published(s.cfg.DataDir, d.Name)))
+		}
+	}
+	for _, meter := range append([]*growth.Meter{s.tables}, s.limited...) {
+		maps.Copy(sizes, meter.Get())
+	}
+	return sizes
+}
+
+func (s *stores) list() []adminops.StoreUse {
+	sizes, limits, list := s.readSizes(), map[string]int64{}, []adminops.StoreUse{}
+	for i, meter := range s.limited {
+		limits[s.cfg.Limited[i].Name] = meter.Get()[limitKey]
+	}
+	for _, name := range growth.ListStores() {
+		if bytes, ok := sizes[name]; ok {
+			list = append(list, adminops.StoreUse{Name: name, Bytes: bytes, LimitBytes: limits[name]})
+		}
+	}
+	return list
+}
+
+func (s *stores) listFindings(disks []adminops.DiskUse) (findings []health.Fault) {
+	for i, meter := range s.limited {
+		l, sizes := s.cfg.Limited[i], meter.Get()
+		if kind := classifyUse(sizes[l.Name], sizes[limitKey]); kind != "" {
+			found := fmt.Sprintf("%d of %d MiB are used", sizes[l.Name]>>20, sizes[limitKey]>>20)
+			findings = append(findings, health.Fault{Kind: kind, Subject: l.Name, Found: found, Remedy: l.Remedy})
+		}
+	}
+	for _, d := range disks {
+		if d.FreeBytes >= health.MinFreeBytes && d.FreeBytes < min(lowDiskBytes, d.TotalBytes/100*lowDiskPercent) {
+			return append(findings, health.Fault{
+				Kind: health.StorageLow, Subject: "disk", Found: fmt.Sprintf("only %d of %d MiB are free", d.FreeBytes>>20, d.TotalBytes>>20),
+				Remedy: "enlarge the disk, or shorten a retention; the console's storage page shows what takes the space",
+			})
+		}
+	}
+	return findings
+}
+
+// classifyUse counts a store as full just before its limit, where few writes still fit.
+func classifyUse(bytes, limit int64) health.Kind {
+	switch {
+	case !isNearLimit(bytes, limit):
+		return ""
+	case limit-bytes <= min(health.MinFreeBytes, limit/100):
+		return health.StorageFull
+	}
+	return health.StorageLow
+}

@@ -1,0 +1,201 @@
+package library
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+// Files of a part.
+const (
+	// FileKeyEscrow has the key of the encrypted video under a KMS key.
+	FileKeyEscrow = "filekey.jsonl"
+	tracksMarker  = "tracks-deleted.txt"
+	tracksNotice  = "The tracks of this recording were deleted after recording.tracks_keep_days. Its video remains.\n"
+)
+
+func isTrackFile(name string) bool {
+	return slices.Contains([]string{".ogg", ".webm", ".mkv", ".rtp", ".index"}, filepath.Ext(name))
+}
+
+func hasFile(dir, name string) bool {
+	_, err := os.Stat(filepath.Join(dir, name))
+	return err == nil
+}
+
+// FindRemainingVideos returns the video files of a recording whose tracks were deleted, given the
+// directories of its parts. ok is false if it has its tracks.
+func FindRemainingVideos(parts []string) (plain string, encrypted []string, ok bool) {
+	if !slices.ContainsFunc(parts, func(dir string) bool { return hasFile(dir, tracksMarker) }) {
+		return "", nil, false
+	}
+	if last, name := parts[len(parts)-1], formatVideoName(len(parts)); hasFile(last, name) {
+		return filepath.Join(last, name), nil, true
+	}
+	root := filepath.Dir(parts[0])
+	siblings, _ := os.ReadDir(root) // the caller reports that there is no video
+	for _, e := range siblings {
+		if match := validVideoID().FindStringSubmatch(e.Name()); match != nil && match[1] == filepath.Base(parts[0]) {
+			encrypted = append(encrypted, filepath.Join(root, e.Name(), encryptedVideoName))
+		}
+	}
+	return "", encrypted, true
+}
+
+// deleteExpiredTracks deletes this node's tracks of the old recordings that have a complete video. It
+// has the video of an unencrypted one made, for the next run.
+func (l *Library) deleteExpiredTracks(ctx context.Context, cutoff time.Time) error {
+	chains, err := l.listChains(ctx, nil)
+	if _, partial := errors.AsType[*admin.PartialError](err); partial {
+		return nil // a recording may have further parts
+	}
+	isOwn := func(p Part) bool { return p.Node == l.cfg.Node && !p.TracksDeleted }
+	for _, c := range chains {
+		if last := c.last(); last.Running || last.Started.Add(last.Duration).After(cutoff) || c.describe().Incomplete || !slices.ContainsFunc(c, isOwn) {
+			continue
+		}
+		if !c.isEncrypted() && c.video().State == videoNone && c.last().Node == l.cfg.Node {
+			_, _ = l.prepareVideo(ctx, c) // the queue may be full
+			continue
+		}
+		switch failure := l.view(ctx, func(tx *store.Tx) error { return l.checkTrackDeletion(tx, c) }); {
+		case errors.Is(failure, admin.ErrRefused) || errors.Is(failure, admin.ErrNotFound):
+		case failure != nil:
+			return failure
+		default:
+			for _, p := range c {
+				if isOwn(p) {
+					err = errors.Join(err, l.deleteTracks(ctx, p))
+				}
+			}
+		}
+	}
+	return err
+}
+
+// checkTrackDeletion refuses under a legal hold, and unless the owner and compliance can open a whole video.
+func (l *Library) checkTrackDeletion(tx *store.Tx, c chain) error {
+	all, err := catalog.GetRecording(tx, c[0].ID)
+	if err != nil {
+		return err
+	}
+	if len(all.ListParts()) != len(c) {
+		return admin.ErrRefused
+	}
+	hasVideo := c.video().State == videoReady
+	if c.isEncrypted() {
+		e, err := catalog.FindEntry(tx, c[0].ID)
+		if err == nil {
+			e, err = l.states.resolveState(tx, e)
+		}
+		if err != nil {
+			return err
+		}
+		hasVideo = e.State == catalog.StateReady && e.Reason == "" && !e.Pending && e.Parts == len(c) && len(e.Notes) == 0 &&
+			slices.ContainsFunc(c, func(p Part) bool { return p.EscrowsFileKey })
+	}
+	if !hasVideo {
+		return admin.ErrRefused
+	}
+	return checkHolds(tx, l.cfg.Accounts, c[0].ID, all.Owner())
+}
+
+// deleteTracks marks the part last, so that the next run completes an interrupted deletion.
+func (l *Library) deleteTracks(ctx context.Context, p Part) error {
+	var err error
+	if l.cfg.Bucket != nil {
+		err = l.cfg.Bucket.RemoveMatching(ctx, p.ID, isTrackFile)
+	}
+	switch {
+	case err != nil:
+	case p.InBucket:
+		err = l.markInBucket(ctx, p)
+	default:
+		err = deleteLocalTracks(l.storage.locate(p.ID))
+		notify(l.inventory.wake)
+	}
+	if err == nil {
+		l.cfg.Audit(Event{Name: "recording.tracks_deleted", Room: p.Room, Recording: p.ID, Detail: causeRetention})
+	}
+	return err
+}
+
+func deleteLocalTracks(dir string) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if err == nil && isTrackFile(e.Name()) {
+			err = os.Remove(filepath.Join(dir, e.Name()))
+		}
+	}
+	if errors.Is(err, fs.ErrNotExist) { // it has just been deleted, or moved to the bucket
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if err := atomicfile.Put(filepath.Join(dir, tracksMarker), []byte(tracksNotice), 0o600); err != nil {
+		return err
+	}
+	return os.Chtimes(filepath.Join(dir, "manifest.json"), time.Time{}, time.Now()) // makes the index read the part again
+}
+
+func (l *Library) markInBucket(ctx context.Context, p Part) error {
+	if err := l.cfg.Bucket.PutBytes(ctx, p.ID, tracksMarker, []byte(tracksNotice)); err != nil {
+		return err
+	}
+	return l.update(ctx, func(tx *store.Tx) error {
+		d, err := catalog.GetDirectory(tx, p.ID)
+		var stored Part
+		if err != nil || d.Deleted || json.Unmarshal([]byte(d.Description), &stored) != nil {
+			return err
+		}
+		stored.TracksDeleted, stored.Bytes = true, 0
+		description, _ := json.Marshal(stored) // cannot fail
+		return catalog.SetDescription(tx, p.ID, string(description))
+	})
+}
+
+// addRemainingVideo adds the video to an archive, where FindRemainingVideos expects it.
+func (d download) addRemainingVideo(ctx context.Context, add func(name string) (io.Writer, error)) error {
+	holder, name, peerPath := d.chain.last(), formatVideoName(len(d.chain)), "video/"+strconv.Itoa(len(d.chain))
+	if d.chain.isEncrypted() {
+		if err := d.view(ctx, func(tx *store.Tx) error {
+			e, err := catalog.FindEntry(tx, d.chain[0].ID)
+			if err != nil {
+				return err
+			}
+			video, err := catalog.GetDirectory(tx, e.Video)
+			if holder, name, peerPath = (Part{ID: video.ID, Node: video.Node}), encryptedVideoName, "encrypted"; d.readsLocally(video) {
+				holder.Node = d.cfg.Node
+			}
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	var video io.ReadCloser
+	entry, err := add(holder.ID + "/" + name)
+	if err == nil && holder.Node == d.cfg.Node {
+		video, _, err = d.storage.openFile(ctx, holder.ID, name)
+	} else if err == nil {
+		video, err = d.peers.newRPCClient(holder).Open(ctx, http.MethodGet, formatPeerURL(holder, peerPath), nil)
+	}
+	if err != nil {
+		return err
+	}
+	defer video.Close()
+	_, err = io.Copy(entry, video)
+	return err
+}
