@@ -14,7 +14,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/input"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
-	"github.com/sotto-edge/sotto/internal/feature/identity/search"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -42,7 +41,7 @@ func (d *Service) answerPeer(ctx context.Context, signed wire.SignedPeerQuery) (
 	}
 	if email, _, invalid := input.ParseEmail(query.Email); invalid == nil && input.IsStorable(email) {
 		out, err = d.read(ctx, func(tx *store.Tx) ([]core.Account, error) {
-			return findAccounts(tx, d.core.Name, search.EscapeLike.Replace(email), [3]string{}, 1, 0)
+			return store.All(tx, findByAddress, []any{d.core.Name, email}, core.ScanAccount)
 		})
 	} else {
 		out, err = d.lookUp(ctx, d.core.Name, query.IDs[:min(len(query.IDs), wire.MaxDirectoryLookup)])
