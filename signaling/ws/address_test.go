@@ -69,7 +69,12 @@ func TestGuessing(t *testing.T) {
 			want(http.StatusBadRequest, here, "123")
 			want(http.StatusOK, here, right.Code)
 		}
-		for range guessBurst {
+		expired := id.NewCode()
+		for i := range 2 * guessAllBurst { // it counts once, in any spelling
+			want(http.StatusNotFound, here, strings.Repeat(" ", i%20)+expired)
+		}
+		want(http.StatusOK, here, right.Code)
+		for range guessBurst - 1 {
 			want(http.StatusNotFound, here, id.NewCode())
 		}
 		want(http.StatusTooManyRequests, here, right.Code)

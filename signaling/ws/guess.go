@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -22,6 +23,10 @@ const (
 	guessAllEvery = time.Second // for all sources together
 	guessAllBurst = 300
 	maxGuessers   = 4096
+	// A wrong code counts once in this time. Repeating it gains a guesser nothing, and is what the
+	// holders of an old invitation do.
+	guessMemory   = time.Hour
+	maxWrongCodes = 4096
 )
 
 // guesses limits wrong codes. Only the total applies to loopback, from where a reverse proxy
@@ -30,12 +35,16 @@ type guesses struct {
 	mu      sync.Mutex
 	all     *rate.Limiter
 	sources *ratelimit.Keyed[netip.Prefix, rate.Limiter]
+	codes   *ratelimit.Keyed[string, time.Time] // when a wrong code counts again
 }
 
 func newGuesses() *guesses {
 	return &guesses{
 		all:     rate.NewLimiter(rate.Every(guessAllEvery), guessAllBurst),
 		sources: ratelimit.NewBuckets[netip.Prefix](maxGuessers, rate.Every(guessEvery), guessBurst),
+		codes: &ratelimit.Keyed[string, time.Time]{
+			MaxKeys: maxWrongCodes, New: func() *time.Time { return new(time.Time) }, IsIdle: (*time.Time).Before,
+		},
 	}
 }
 
@@ -47,6 +56,21 @@ func (g *guesses) allowed(p netip.Prefix, now time.Time) (wait time.Duration, ok
 		return guessEvery, false
 	}
 	return guessAllEvery, g.all.TokensAt(now) >= 1
+}
+
+// rememberCode records a wrong code, and reports whether it counts as a guess.
+func (g *guesses) rememberCode(typed string, now time.Time) bool {
+	code, _ := id.ParseCode(typed) // the service has accepted its syntax
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	countsAt := g.codes.Get(code, now)
+	if countsAt == nil {
+		return true
+	} else if now.Before(*countsAt) {
+		return false
+	}
+	*countsAt = now.Add(guessMemory)
+	return true
 }
 
 // wrong counts a code that belongs to no meeting.
@@ -76,7 +100,7 @@ func (h *Handler) findRoom(w http.ResponseWriter, r *http.Request) {
 	}
 	found, err := h.svc.FindRoom(r.Context(), body)
 	if err != nil {
-		if frontend.Status(err) == http.StatusNotFound {
+		if frontend.Status(err) == http.StatusNotFound && h.guesses.rememberCode(body.Code, time.Now()) {
 			h.guesses.wrong(from, time.Now())
 			if h.cfg.Cluster != nil {
 				h.cfg.Cluster.ReportGuess(r.Context(), r.RemoteAddr)

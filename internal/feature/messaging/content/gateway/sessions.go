@@ -25,7 +25,8 @@ const (
 	maxSessions       = 256
 	maxActiveRequests = 8 // of one token
 	sessionIdleTime   = 5 * time.Minute
-	// maxFailures bounds the refused tokens of a source per sweep, because each costs a KMS request.
+	// maxFailures bounds the refused tokens of a source per sweep, and the attempts with each, because an
+	// attempt costs a KMS request.
 	maxFailures   = 30
 	sweepInterval = time.Minute
 )
@@ -60,7 +61,7 @@ type sessionPool struct {
 
 	mu       sync.Mutex
 	sessions map[tokenHash]*session // nil: stopped
-	failures map[netip.Prefix]int
+	failures map[netip.Prefix]map[tokenHash]int
 }
 
 func newSessionPool(env content.Env, rootsFile string) *sessionPool {
@@ -70,7 +71,7 @@ func newSessionPool(env content.Env, rootsFile string) *sessionPool {
 	transport.DialTLSContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return contentlink.DialTunnel(ctx, env.Core, contentlink.ClientTunnel)
 	}
-	return &sessionPool{env: env, rootsFile: rootsFile, transport: transport, sessions: map[tokenHash]*session{}, failures: map[netip.Prefix]int{}}
+	return &sessionPool{env: env, rootsFile: rootsFile, transport: transport, sessions: map[tokenHash]*session{}, failures: map[netip.Prefix]map[tokenHash]int{}}
 }
 
 // acquire returns the signed-in session of a token, which the caller must release.
@@ -93,11 +94,19 @@ func (p *sessionPool) acquire(ctx context.Context, token string, source netip.Pr
 	}
 	p.release(s, true)
 	if describeError(s.err).Status < http.StatusInternalServerError {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.failures[source]++
+		p.countFailure(s.hash, source)
 	}
 	return nil, s.err
+}
+
+// countFailure counts by token, so that a bot that repeats a revoked one does not lock out its neighbors.
+func (p *sessionPool) countFailure(hash tokenHash, source netip.Prefix) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.failures[source] == nil {
+		p.failures[source] = map[tokenHash]int{}
+	}
+	p.failures[source][hash]++
 }
 
 func (p *sessionPool) reserve(hash tokenHash, source netip.Prefix) (s *session, isNew bool, err error) {
@@ -113,7 +122,7 @@ func (p *sessionPool) reserve(hash tokenHash, source netip.Prefix) (s *session, 
 	case s != nil:
 		s.active++
 		return s, false, nil
-	case p.failures[source] >= maxFailures:
+	case len(p.failures[source]) >= maxFailures, p.failures[source][hash] >= maxFailures:
 		return nil, false, errBusy("too many refused tokens from this address")
 	case len(p.sessions) >= maxSessions:
 		for _, other := range p.sessions {
