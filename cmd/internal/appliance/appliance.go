@@ -203,6 +203,7 @@ func (a *Appliance) serve() error {
 		a.newBanner().logServing()
 		return nil
 	}
+	startServices := a.sequenceFirstStart()
 	a.startExclusive()
 	if a.Cluster != nil {
 		a.Cluster.Start()
@@ -211,7 +212,11 @@ func (a *Appliance) serve() error {
 	if err := a.WriteWhenPossible(a.announce); err != nil {
 		return err
 	}
-	a.newBanner().print()
+	if startServices != nil {
+		a.newBanner().printAroundCodes(startServices)
+	} else {
+		a.newBanner().print()
+	}
 	return nil
 }
 

@@ -1,10 +1,12 @@
 package appliance
 
 import (
+	"context"
 	"fmt"
 	"net/netip"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
@@ -12,6 +14,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/sfu"
 )
+
+// maxCodeWait bounds how long a service that hangs can delay the next one, and the log.
+const maxCodeWait = 15 * time.Second
 
 // banner is what a node prints when it starts.
 type banner struct {
@@ -45,6 +50,37 @@ func (b banner) print() {
 		b.printJSON()
 		return
 	}
+	fmt.Fprint(b.Options.Stdout, b.formatAddresses()+b.formatNotes())
+	b.logServing()
+}
+
+// sequenceFirstStart orders the services that print a code by the use of their codes. It returns nil
+// unless this is a first start whose banner they complete.
+func (a *Appliance) sequenceFirstStart() (startServices func(context.Context)) {
+	if a.ownerToken == "" || a.Services == nil || a.Settings.Log.Format == "json" {
+		return nil
+	}
+	return a.Services.Sequence("identity", "kms")
+}
+
+// printAroundCodes prints the banner as one block with the codes of the services. They write those to
+// the terminal themselves, so that this process never learns them.
+func (b banner) printAroundCodes(startServices func(context.Context)) {
+	releaseLog := b.logs.Hold()
+	console := strings.Replace(b.instance.Admin, "//127.0.0.1:", "//localhost:", 1) + "/console/"
+	fmt.Fprintf(b.Options.Stdout, "%s\n  Console      %s\n", b.formatAddresses(), console)
+	b.logServing()
+	b.Group.Go("banner", func(ctx context.Context) error {
+		defer releaseLog()
+		ctx, cancel := context.WithTimeout(ctx, maxCodeWait)
+		defer cancel()
+		startServices(ctx)
+		fmt.Fprint(b.Options.Stdout, b.formatNotes())
+		return nil
+	})
+}
+
+func (b banner) formatAddresses() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "\n  Sotto %s\n\n", b.Options.Version)
 	fmt.Fprintf(&text, "  Meetings     %s\n", b.instance.URL)
@@ -68,6 +104,11 @@ func (b banner) print() {
 		fmt.Fprintf(&text, "  Cluster      %s\n", b.cluster.Describe())
 	}
 	fmt.Fprintf(&text, "  Data         %s\n", b.DataDir)
+	return text.String()
+}
+
+func (b banner) formatNotes() string {
+	var text strings.Builder
 	if b.Settings.Server.LoopbackTrusted() {
 		fmt.Fprintf(&text, "\n  Requests from this machine need no token. Behind a reverse proxy on this machine,\n")
 		if b.Settings.Server.TrustLoopback {
@@ -78,8 +119,7 @@ func (b banner) print() {
 	}
 	text.WriteString(b.certificate)
 	fmt.Fprintf(&text, "  Run `%s doctor` to check this machine. Press Ctrl-C to stop.\n\n", b.Options.Edition)
-	fmt.Fprint(b.Options.Stdout, text.String())
-	b.logServing()
+	return text.String()
 }
 
 // printJSON prints the facts of the banner that the log does not have.

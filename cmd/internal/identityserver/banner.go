@@ -47,15 +47,12 @@ func (c Config) printJSONBanner(claim string, isNew bool) {
 func (c Config) printTextBanner(claim string, isNew bool) {
 	var account string
 	if isNew {
-		account = fmt.Sprintf("  Claim code   %s\n               sign up with this code to become the first administrator of %s\n"+
-			"               printed only once; `sotto ctl organisations list` shows it again\n", claim, c.Domain)
+		account = fmt.Sprintf("  Claim code   %s  (printed only once)\n               sign up with this code to become the first administrator of %s\n", claim, c.Domain)
 	} else if claim != "" {
 		account = "  Accounts     none yet; " + claimHint + "\n"
 	}
 	if run.Supervised() {
-		if account != "" {
-			fmt.Fprintln(c.Stdout, account)
-		}
+		fmt.Fprint(c.Stdout, account)
 		return
 	}
 	var b strings.Builder

@@ -31,6 +31,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/idlememory"
+	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/known"
@@ -226,6 +227,9 @@ func (c Config) acceptClients(p *service.Process, svc *identity.Service, channel
 	if err := os.Chmod(public, 0o666); err != nil { // every request authenticates itself
 		return err
 	}
+	if run.Supervised() { // the appliance continues its banner once the status socket answers
+		c.printBanner(claim)
+	}
 	if err := p.ServeStatus(ready, svc.Operator()); err != nil {
 		return err
 	}
@@ -256,6 +260,8 @@ func (c Config) acceptClients(p *service.Process, svc *identity.Service, channel
 	for _, relay := range relays {
 		group.Go("relay "+relay.URL(), relay.Serve(serve))
 	}
-	c.printBanner(claim)
+	if !run.Supervised() {
+		c.printBanner(claim)
+	}
 	return nil
 }

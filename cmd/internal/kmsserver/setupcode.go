@@ -25,7 +25,7 @@ func (c Config) printSetupCode(ctx context.Context, codes setupcode.Verifier) er
 	if daemon.WantsJSON() {
 		daemon.PrintJSON(c.Stdout, "setup code created", "setup_code", code, "valid_days", setupcode.LifetimeDays, "hint", hint)
 	} else {
-		fmt.Fprintf(c.Stdout, "  Setup code   %s\n               %s\n               printed only once; valid for %d days\n\n", code, hint, setupcode.LifetimeDays)
+		fmt.Fprintf(c.Stdout, "  Setup code   %s  (printed only once; valid for %d days)\n               %s\n", code, setupcode.LifetimeDays, hint)
 	}
 	return nil
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
 )
 
+var errNotResponding = errors.New("not responding")
+
 // Probe checks the readiness of a service. It keeps its connection open between checks, because a
 // new connection per second would be most of the work of an idle appliance.
 type Probe struct{ transport *http.Transport }
@@ -27,7 +29,7 @@ func (p *Probe) Check(ctx context.Context) error {
 	resp, err := p.transport.RoundTrip(request)
 	if err != nil {
 		if dial := (*net.OpError)(nil); errors.As(err, &dial) {
-			return errors.New("not responding")
+			return errNotResponding
 		}
 		return err
 	}

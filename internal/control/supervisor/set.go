@@ -44,6 +44,7 @@ type member struct {
 	child    atomic.Pointer[run.Child]     // nil: not started
 	demanded atomic.Bool                   // EnableFile has been seen
 	wake     chan struct{}
+	turn     chan struct{} // see Set.Sequence; nil: the process starts at once
 
 	unreadySince time.Time // zero while ready; owned by the caller of ListFaults
 }
@@ -177,7 +178,12 @@ func (s *Set) startMember(group *run.Group, m *member) (err error) {
 	if separated {
 		group.Go(d.Name, child.Watch)
 	} else {
-		group.Go(d.Name, child.Run)
+		group.Go(d.Name, func(ctx context.Context) error {
+			if !m.awaitTurn(ctx) {
+				return nil
+			}
+			return child.Run(ctx)
+		})
 		if d.PublicKeys.To != "" {
 			group.Go(d.Name+" public keys", func(ctx context.Context) error {
 				return servicekey.KeepCopying(ctx, d.PublicKeys.From, d.PublicKeys.To, log)

@@ -17,13 +17,14 @@ import (
 type LogControl struct {
 	level slog.LevelVar
 	json  atomic.Bool
+	out   holdingWriter
 }
 
 // NewLogger returns a logger that writes lines of text at level info to w,
 // and the control over both. Room IDs appear as references, and meeting codes and tokens not at all.
 func NewLogger(w io.Writer) (*slog.Logger, *LogControl) {
-	c := &LogControl{}
-	w = redactingWriter{w}
+	c := &LogControl{out: holdingWriter{w: w}}
+	w = redactingWriter{&c.out}
 	options := &slog.HandlerOptions{Level: &c.level}
 	return slog.New(&handler{
 		control: c,
