@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/crypto/argon2"
 	"golang.org/x/text/unicode/norm"
@@ -30,14 +31,17 @@ type Cost struct {
 // Sound is the cost of every hash that is made: the second recommendation of RFC 9106 §4, with two lanes.
 var Sound = Cost{Memory: 64 << 10, Time: 3, Threads: 2}
 
-// ErrBusy is the error when too many wait for their turn.
+// maxWait is below the 20 seconds after which the web client gives up a request.
+const maxWait = 15 * time.Second
+
+// ErrBusy is returned when the queue is full, or an operation has waited in it for 15 seconds.
 var ErrBusy = errors.New("password: too many concurrent hash operations")
 
 // Config bounds the work.
 type Config struct {
 	Cost    Cost // [Sound]
 	Beside  int  // how many are hashed at a time [2]
-	Waiting int  // how many wait for that [64]
+	Waiting int  // how many wait for that [256]
 }
 
 // Hasher hashes and compares. All methods may be called from any goroutine.
@@ -58,7 +62,7 @@ func New(cfg Config) *Hasher {
 		cfg.Beside = 2
 	}
 	if cfg.Waiting == 0 {
-		cfg.Waiting = 64
+		cfg.Waiting = 256
 	}
 	return &Hasher{cfg: cfg, slots: make(chan struct{}, cfg.Beside), nobody: hash{cost: cfg.Cost, salt: random(saltLen), sum: random(sumLen)}}
 }
@@ -125,7 +129,7 @@ func (h *Hasher) Hash(ctx context.Context, password string) (string, error) {
 }
 
 // Matches compares a password with a kept one. Without a kept one it does the same work and says no. stale says that it should be
-// hashed anew: it was kept at another cost.
+// hashed anew: it was kept at another cost, and no other operation would be delayed.
 func (h *Hasher) Matches(ctx context.Context, kept, password string) (ok, stale bool, err error) {
 	want := h.nobody
 	if kept != "" {
@@ -138,7 +142,7 @@ func (h *Hasher) Matches(ctx context.Context, kept, password string) (ok, stale 
 		return false, false, err
 	}
 	ok = subtle.ConstantTimeCompare(sum, want.sum) == 1 && kept != ""
-	return ok, ok && want.cost != h.cfg.Cost, nil
+	return ok, ok && want.cost != h.cfg.Cost && h.waiting.Load() == 0, nil
 }
 
 // Runs returns how many hashes were computed since the start.
@@ -154,6 +158,8 @@ func (h *Hasher) run(ctx context.Context, with hash, password string, n int) ([]
 	select {
 	case h.slots <- struct{}{}:
 		defer func() { <-h.slots }()
+	case <-time.After(maxWait):
+		return nil, ErrBusy
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 var quick = Config{Cost: Cost{Memory: 64, Time: 1, Threads: 1}}
@@ -80,6 +81,53 @@ func TestBounded(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+func TestQueueHoldsAnOfficeUntilTheDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const people = 200
+		h := New(quick)
+		// hashAll queues everyone while the slots are taken for a time, and counts the refusals.
+		hashAll := func(blocked time.Duration) (refused int) {
+			for range cap(h.slots) {
+				h.slots <- struct{}{}
+			}
+			results := make(chan error, people)
+			for range people {
+				go func() { _, err := h.Hash(t.Context(), "x"); results <- err }()
+			}
+			time.Sleep(blocked)
+			for range cap(h.slots) {
+				<-h.slots
+			}
+			for range people {
+				if errors.Is(<-results, ErrBusy) {
+					refused++
+				}
+			}
+			return refused
+		}
+		if refused := hashAll(maxWait - time.Second); refused != 0 {
+			t.Errorf("%d were refused before the deadline", refused)
+		}
+		if refused := hashAll(maxWait + time.Second); refused != people {
+			t.Errorf("%d were refused at the deadline, want %d", refused, people)
+		}
+	})
+}
+
+func TestRehashWaitsForAnIdleHasher(t *testing.T) {
+	stored, err := New(Config{Cost: Cost{Memory: 32, Time: 1, Threads: 1}}).Hash(t.Context(), "x")
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := New(quick)
+	for others, want := range []bool{true, false} {
+		h.waiting.Store(int64(others))
+		if ok, stale, err := h.Matches(t.Context(), stored, "x"); !ok || stale != want || err != nil {
+			t.Errorf("beside %d others: ok %t, stale %t, %v", others, ok, stale, err)
+		}
+	}
 }
 
 func TestCheck(t *testing.T) {

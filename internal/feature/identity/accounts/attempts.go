@@ -30,7 +30,7 @@ type Attempt struct {
 func (s *Passwords) Authenticate(ctx context.Context, in Attempt) (Verdict, error) {
 	verdict, err := s.checkAttempt(ctx, in)
 	if errors.Is(err, password.ErrBusy) {
-		return verdict, core.Unavailable()
+		return verdict, errHashersBusy()
 	} else if err != nil {
 		return verdict, err
 	}

@@ -45,6 +45,14 @@ func (h hashers) selectHasher(knownKey bool) *password.Hasher {
 	return h.unknown
 }
 
+// errHashersBusy has its own type, because unlike an outage it is worth waiting for, and the request has
+// had no effect.
+func errHashersBusy() *problem.Problem {
+	p := core.Unavailable()
+	p.Type = "/problems/password-queue"
+	return p
+}
+
 // HasPassword reports whether an account has a password.
 func HasPassword(tx *store.Tx, account string) (bool, error) {
 	hashes, err := store.All(tx, getPassword, []any{account}, core.ScanText)
@@ -146,7 +154,7 @@ func (s *Passwords) HashNew(ctx context.Context, knownKey bool, chosen string, o
 	}
 	hash, err := s.hashers.selectHasher(knownKey).Hash(ctx, chosen)
 	if errors.Is(err, password.ErrBusy) {
-		return "", core.Unavailable()
+		return "", errHashersBusy()
 	}
 	return hash, s.core.ReportError(ctx, err)
 }

@@ -45,6 +45,12 @@ type Problem = Partial<IdentityApi['ErrorModel']>;
 /** An `unauthorized` whose cause is that the organization admits only managed devices. */
 export class UnmanagedFailure extends Failure {}
 
+/** A `busy` after which the request has had no effect. */
+class QueueFailure extends Failure {}
+
+const queuePatienceMs = 60_000;
+const queueRetryMs = 1500;
+
 export class Identity {
   private readonly domain: string;
   private readonly asking: Asking;
@@ -58,7 +64,19 @@ export class Identity {
     });
   }
 
+  /** Repeats a request that found the queue of password hashes full, as when a whole office signs in. */
   async request<T>(method: string, path: string, request: Request = {}): Promise<T> {
+    for (const deadline = Date.now() + queuePatienceMs; ;) {
+      try {
+        return await this.attemptRequest<T>(method, path, request);
+      } catch (e) {
+        if (!(e instanceof QueueFailure) || Date.now() >= deadline) throw e;
+        await new Promise((resolve) => setTimeout(resolve, queueRetryMs * (1 + Math.random())));
+      }
+    }
+  }
+
+  private async attemptRequest<T>(method: string, path: string, request: Request): Promise<T> {
     const { status, headers, body } = await this.send(method, path, request);
     const nonce = headers['dpop-nonce'];
     if (nonce) this.nonce = nonce;
@@ -99,5 +117,6 @@ export class Identity {
 function refusal({ headers, body }: { status: number; headers: Record<string, string>; body: unknown }): Failure {
   const { type, code = 'internal', detail = '' } = (body ?? {}) as Problem;
   if (type === '/problems/device-unmanaged') return new UnmanagedFailure(code, detail);
+  if (type === '/problems/password-queue') return new QueueFailure(code, detail);
   return new Failure(type === '/problems/sso-address-subject' ? 'sso_address_subject' : code, detail, 1000 * (Number(headers['retry-after']) || 0));
 }
