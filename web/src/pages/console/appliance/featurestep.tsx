@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import { canChangeSettings } from '../../../lib/adminconsole';
 import { consoleText } from '../../../ui/text/console';
 import type { KmsState } from '../keys/commands';
-import { useKmsState } from '../keys/officer';
+import { OfficerDialog, useKmsState } from '../keys/officer';
 import { account, hasFeature } from '../session';
 import { Badge, Button, Card, Checkbox, CopyValue, FormDialog, Loaded, Notice, TextField, openDialog, pageLink, saveFile, showToast, useForm } from '../ui';
 import { enableFeatures, generateCredential, quickFeatures } from './quickstart';
@@ -18,7 +18,7 @@ const listOffered = (): QuickFeature[] => quickFeatures.filter(({ name }) => nam
 function EnableDialog({ credential }: { credential: string }): VNode {
   const form = useForm({ code: '', recording: true, search: true, saved: false });
   const submit = async (): Promise<void> => {
-    await enableFeatures(listOffered().filter(({ name }) => form.values[name]), form.values.code, credential);
+    await enableFeatures(listOffered().filter(({ name }) => form.values[name]), credential, form.values.code);
     showToast(t('enabled'));
   };
   return (
@@ -33,9 +33,33 @@ function EnableDialog({ credential }: { credential: string }): VNode {
   );
 }
 
-function FeatureLink({ state, name, feature, type }: QuickFeature & { state: KmsState }): VNode {
+/** Does the remaining steps for the single officer, as after a reload during the first attempt. */
+function ResumeDialog({ features }: { features: readonly QuickFeature[] }): VNode {
+  const form = useForm({ recording: true, search: true });
+  const submit = async (credential: string): Promise<void> => {
+    await enableFeatures(features.filter(({ name }) => form.values[name]), credential);
+    showToast(t('enabled'));
+  };
+  return (
+    <OfficerDialog title={t('features')} submitLabel={t('enable')} onSubmit={submit}>
+      {features.map(({ name }) => <Checkbox key={name} label={t(`feature.${name}`)} help={t(`help.${name}`)} {...form.bind(name)} />)}
+    </OfficerDialog>
+  );
+}
+
+function readStatus(state: KmsState, { feature, type }: QuickFeature): 'on' | 'off' | 'unapproved' {
   const isApproved = state.consents?.includes(type) && state.services?.some((service) => service.type === type && service.agreed);
-  const status = !hasFeature(feature) ? 'off' : isApproved ? 'on' : 'unapproved';
+  return !hasFeature(feature) ? 'off' : isApproved ? 'on' : 'unapproved';
+}
+
+function ResumeButton({ state }: { state: KmsState }): VNode | null {
+  const remaining = listOffered().filter((feature) => readStatus(state, feature) !== 'on');
+  if (remaining.length === 0 || !state.singleAdministrator || !canChangeSettings(account)) return null;
+  return <div><Button action="resume-features" onClick={() => openDialog(<ResumeDialog features={remaining} />)}>{t('enable')}</Button></div>;
+}
+
+function FeatureLink({ state, ...feature }: QuickFeature & { state: KmsState }): VNode {
+  const [{ name }, status] = [feature, readStatus(state, feature)];
   return (
     <div class="row" data-feature={name}>
       <a href={pageLink(`settings-${name}`)}>{t(`feature.${name}`)}</a>
@@ -51,7 +75,7 @@ export function FeatureStep(): VNode {
     <Card title={t('features')} description={t('featuresText')}>
       <Loaded query={query}>{(state) => (state.acceptsSetupCode && canChangeSettings(account)
         ? <div><Button variant="primary" action="enable-features" onClick={() => openDialog(<EnableDialog credential={credential} />)}>{t('enable')}</Button></div>
-        : listOffered().map((feature) => <FeatureLink key={feature.name} state={state} {...feature} />)
+        : <>{listOffered().map((feature) => <FeatureLink key={feature.name} state={state} {...feature} />)}<ResumeButton state={state} /></>
       )}</Loaded>
     </Card>
   );

@@ -1,6 +1,7 @@
 // Appoints the first officer, turns features on and approves their services.
 
 import { failureOf } from '../../../lib/api';
+import { confirmUnload } from '../../../lib/unload';
 import { consoleText } from '../../../ui/text/console';
 import { runCommand } from '../keys/commands';
 import { account } from '../session';
@@ -33,14 +34,26 @@ async function awaitKeys({ name, type }: QuickFeature): Promise<string[]> {
   throw new Error(t('notStarted', { feature: t(`feature.${name}`) }));
 }
 
-/** Can be repeated after a failure. The code and the credential travel only in the KMS's secure channel. */
-export async function enableFeatures(features: readonly QuickFeature[], code: string, credential: string): Promise<void> {
-  if (features.length === 0) throw new Error(t('chooseFeature'));
+async function appointOfficer(code: string, credential: string): Promise<void> {
   await runCommand(account, 'appoint-first-officer', { code: code.normalize('NFKC'), credential }).catch((error: unknown) => {
     throw failureOf(error).code === 'wrong_code' ? new Error(t('wrongCode')) : error;
   });
-  const settings = await loadSettings();
-  const changes = features.filter(({ setting }) => !isOn(settings, setting)).map(({ setting }) => [setting, true] as const);
-  if (changes.length > 0) await changeSettings(settings, Object.fromEntries(changes), false);
-  for (const feature of features) await runCommand(account, 'enable-service', { type: feature.type, keys: await awaitKeys(feature) }, credential);
+}
+
+/**
+ * Can be repeated after a failure or a reload, and needs no code once the officer exists. The code and the
+ * credential travel only in the KMS's secure channel.
+ */
+export async function enableFeatures(features: readonly QuickFeature[], credential: string, code?: string): Promise<void> {
+  if (features.length === 0) throw new Error(t('chooseFeature'));
+  addEventListener('beforeunload', confirmUnload); // only this page has the credential for the approvals
+  try {
+    if (code !== undefined) await appointOfficer(code, credential);
+    const settings = await loadSettings();
+    const changes = features.filter(({ setting }) => !isOn(settings, setting)).map(({ setting }) => [setting, true] as const);
+    if (changes.length > 0) await changeSettings(settings, Object.fromEntries(changes), false);
+    for (const feature of features) await runCommand(account, 'enable-service', { type: feature.type, keys: await awaitKeys(feature) }, credential);
+  } finally {
+    removeEventListener('beforeunload', confirmUnload);
+  }
 }
