@@ -11,6 +11,7 @@ function outline(node: MarkdownNode): string {
 
 test.each([
   ['**a** _b_ ~~c~~ `<d> &amp;`', 'p{strong{a} em{b} del{c} code{<d> &amp;}}'],
+  ['_very important_ _Salt and Pepper_ _world class_ *id and type*', 'p{em{very important} em{Salt and Pepper} em{world class} em{id and type}}'],
   ['a\nb', 'p{abr{}b}'],
   ['> a\n\n- b\n- c', 'blockquote{p{a}}p{- bbr{}- c}'],
   ['```js\n<@u_1@x.org> *a*\n```', 'pre{<@u_1@x.org> *a*}'],
@@ -38,7 +39,8 @@ test.each([
 
 test.each([
   '\\\\files01\\projects\\_drafts\\plan_\\*.xlsx', '12*4*365', '2 * 3 * 4', '2**3**4', '(a+b)*c*(d+e)', '単価*数量*日数', '議事録_最終_版.docx', 'snake_case_name',
-  '__init__.py and __name__', '_a_b_', 'the fields _id, _rev and type_', 'rm *.js *.css', 'ls *a*.txt', '**/node_modules/**', 'src/**/a/**/*.ts', 'f(*args, **kwargs)', 'int *a, *b', '*/5 * * * *',
+  '__init__.py and __name__', '_a_b_', 'the fields _id, _rev and type_', '_id and type_', '_cache, size or from_', '_idとtype_', '_id is set before next_', '_cache has no type_',
+  'rm *.js *.css', 'ls *a*.txt', '**/node_modules/**', 'src/**/a/**/*.ts', 'f(*args, **kwargs)', 'int *a, *b', '*/5 * * * *',
   '/* a */', '/** a **/', 'count(*), sum(*)', '~/a ~/b 1~2~3', '(^_^) (^_^)', 'm(_ _)m', '(*^_^*)', '¯\\_(ツ)_/¯', '(´・ω・`) (´・ω・`)', 'don`t and won`t', '>_<', '> 5 items',
   '>>> x', '- 5 degrees', '+ a\n- b\n* c', '1. a\n3. b', '# comment\n  a:\n\n\n\tb', '---', '****', 'a\n===', '~~~~~~\na', 'a | b', 'a[0](b)', ':tada:',
 ])('%j arrives as typed', (text) => {

@@ -31,7 +31,15 @@ export function canClose(marker: string, before: string, after: string): boolean
   return !/^[\p{L}\p{N}]/u.test(after) || before.endsWith(':') || endsWide.test(before) || startsWide.test(after);
 }
 
-/** Reports whether underscores are part of a name, as in `__init__` and `_a_b_`. */
+const name = String.raw`[a-z][a-zA-Z\d]*`;
+/** Names in a list, a first word that usually has a leading underscore, or a last one that is a reserved word. */
+const separateNames = new RegExp([
+  String.raw`^${name}(?:(?:,? (?:and|or|vs\.?|[/&=]) |, | ?[\u3068\u3084\u3001] ?)${name})+$`,
+  String.raw`^(?:id|rev)\W.*[a-z]$`,
+  String.raw`^[a-z]\S* .* (?:id|type|class|lambda)$`,
+].join('|'));
+
+/** Reports whether underscores are part of names, as in `__init__`, `_a_b_` and `_id and type_`. */
 export function isIdentifier(marker: string, content: string): boolean {
-  return marker.startsWith('_') && (content.includes('_') || (marker === '__' && /^[!-~]+$/.test(content)));
+  return marker.startsWith('_') && (content.includes('_') || separateNames.test(content) || (marker === '__' && /^[!-~]+$/.test(content)));
 }
