@@ -1,7 +1,15 @@
 import { failureOf } from '../api';
 
-/** Returns a more specific code than `forbidden`, if the refusal has one. */
+/** The code of a refusal, a part of its message, and the more specific code. */
+const reasons: readonly (readonly [string, RegExp, string])[] = [
+  ['forbidden', /a contact rule of /, 'contact_rule'],
+  ['too_large', /members can react/, 'too_many_reactions'],
+  ['too_large', /at most \d+ members$/, 'too_many_members'],
+  ['too_large', /at most \d+ mentions$/, 'too_many_mentions'],
+];
+
+/** Returns a more specific code than `forbidden` or `too_large`, if the refusal has one. */
 export function findRefusalReason(error: unknown): string | undefined {
   const { code, message } = failureOf(error);
-  return code === 'forbidden' && message.includes('a contact rule of ') ? 'contact_rule' : undefined;
+  return reasons.find(([general, pattern]) => code === general && pattern.test(message))?.[2];
 }

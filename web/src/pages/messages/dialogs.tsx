@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { failureOf } from '../../lib/api';
 import type { Person } from '../../lib/messaging/directory';
+import { findRefusalReason } from '../../lib/messaging/refusal';
 import type { Space } from '../../lib/messaging/space';
 import { Dialog, FormDialog, closeDialog, openDialog, useCloseDialog } from '../../ui/components/dialog';
 import type { Confirmation } from '../../ui/components/dialog';
@@ -22,7 +23,7 @@ import { XmppAddressForm } from './xmpp/addressform';
 
 export const maxTitleLength = 200;
 
-const describeFailure = (error: unknown) => ({ summary: describeError(failureOf(error).code), detail: '' });
+const describeFailure = (error: unknown) => ({ summary: describeError(findRefusalReason(error) ?? failureOf(error).code), detail: '' });
 
 /** Opens a dialog with the page's context and error texts. Back and Forward close it. */
 export function showDialog(messaging: Messaging, dialog: VNode): void {
