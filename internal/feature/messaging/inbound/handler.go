@@ -26,7 +26,8 @@ import (
 
 const (
 	requestTimeout = 30 * time.Second
-	refusalNotice  = "⚠️ This webhook has exceeded its rate limit. Some of its messages may be late or missing."
+	// The web client translates this exact text (web/src/pages/messages/incoming/notices.ts).
+	refusalNotice = "⚠️ This webhook has exceeded its rate limit. Some of its messages may be late or missing."
 )
 
 var pathSyntax = lazyregexp.New(`^/hooks/([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})/([A-Za-z0-9_-]{26,64})/?$`)

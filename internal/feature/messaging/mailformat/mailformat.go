@@ -39,6 +39,7 @@ const (
 	maxNameBytes    = 240
 )
 
+// The web client translates this exact text (web/src/pages/messages/incoming/notices.ts).
 const missingOriginalNote = "[The original is not attached, because the space cannot accept files by mail.]"
 
 // ErrMalformed is wrapped by every error of Parse.

@@ -25,7 +25,7 @@ func renderNotification(payload object) string {
 func renderAlerts(payload object) string {
 	text := payload.renderEach("alerts", "\n\n", renderAlert)
 	if omitted := payload.text("truncatedAlerts"); text != "" && omitted != "" && omitted != "0" {
-		text += "\n\n" + renderPlain(omitted) + " more"
+		text += "\n\n… +" + renderPlain(omitted) // no words, because the reader's language is unknown
 	}
 	return text
 }

@@ -41,7 +41,7 @@ var bodies = []struct{ name, body, want string }{
 	{"table", `{"blocks":[{"type":"table","rows":[[null,{"type":"raw_text","text":"a|b"}],[{"type":"raw_text","text":"1"}]]}]}`, "|  | a\\|b |\n|---|---|\n| 1 |"},
 	{"markdown", `{"blocks":[{"type":"markdown","text":"[a](https://a.example) <@all@mention.invalid>"}]}`, "[a](https://a.example) < @all@mention.invalid>"},
 	{"alerts", `{"version":"4","truncatedAlerts":2,"alerts":[{"status":"resolved","labels":{"alertname":"Disk","job":"db"},
-		"annotations":{"summary":"full","runbook":"see wiki"},"generatorURL":"http://p/g"}]}`, "🟢 **[RESOLVED: Disk](http://p/g)**\nfull\n**runbook:** see wiki\n`job=db`\n\n2 more"},
+		"annotations":{"summary":"full","runbook":"see wiki"},"generatorURL":"http://p/g"}]}`, "🟢 **[RESOLVED: Disk](http://p/g)**\nfull\n**runbook:** see wiki\n`job=db`\n\n… +2"},
 	{"message card", `{"title":"Build","text":"failed","sections":[{"activityTitle":"main","facts":[{"name":"Job","value":"7"}]}]}`, "**Build**\nfailed\n\nmain\n**Job:** 7"},
 	{"Apprise", `{"version":"1.0","title":"Backup","message":"disk full","attachments":[],"type":"failure"}`, "🔴 **Backup**\ndisk full"},
 	{"Apprise without a title", `{"version":"1.0","title":"","message":"done","attachments":[],"type":"info"}`, "done"},

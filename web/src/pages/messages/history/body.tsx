@@ -12,19 +12,22 @@ import { SummaryCard, parseSummary } from '../assistant/summarycard';
 import { FileCard } from '../files/cards';
 import { flattenNodes } from '../format/nodes';
 import { FormattedText } from '../format/text';
+import { translateNotice } from '../incoming/notices';
 import { mentionSyntax, parseMarkdown } from '../markdown';
 import type { MarkdownNode } from '../markdown';
 import { memoByContent } from '../memo';
 import { nameOf } from '../people/names';
 
-const parsed = new WeakMap<Content, MarkdownNode[]>();
+const parsed = new WeakMap<Content, { text: string; nodes: MarkdownNode[] }>();
 
 const joinFileNames = ({ files = [] }: Content): string => files.map(({ name }) => name).join(', ');
 
 /** The text on one line and without markup, or else the names of the files. It parses once, so a selector may call it. */
 export function toPlainText(client: MessagingClient, content: Content): string {
-  const nodes = parsed.get(content) ?? parseMarkdown(content.text);
-  parsed.set(content, nodes);
+  const text = translateNotice(content.text);
+  const known = parsed.get(content);
+  const nodes = known?.text === text ? known.nodes : parseMarkdown(text);
+  parsed.set(content, { text, nodes });
   return flattenNodes(nodes, (account) => nameOf(client, account)) || joinFileNames(content);
 }
 
@@ -44,7 +47,7 @@ export const MessageBody = memoByContent(({ space, content: { text, meeting, fil
 
 function MessageText({ text }: { text: string }): VNode {
   const summary = parseSummary(text);
-  return summary ? <SummaryCard text={summary} /> : <FormattedText nodes={parseMarkdown(text)} />;
+  return summary ? <SummaryCard text={summary} /> : <FormattedText nodes={parseMarkdown(translateNotice(text))} />;
 }
 
 function MeetingCard({ link }: { link: string }): VNode | null {

@@ -43,6 +43,8 @@ export default {
   'mail.delete.text': 'The address stops working at once. Its messages remain.',
   'mail.tag': 'Unverified email',
   'mail.tag.help': 'Anyone who knows the address can claim to be this sender. Replies here are not sent by email.',
+  'notice.rateLimit': '⚠️ This webhook has exceeded its rate limit. Some of its messages may be late or missing.',
+  'notice.noOriginal': '[The original is not attached, because the space cannot accept files by mail.]',
   'mail.from': 'From:',
   'mail.sender': '{name} (email)',
   'senders': 'Allowed senders',
