@@ -14,7 +14,7 @@ import (
 const selectSpaces = `SELECT s.id, s.domain, s.pair, s.moderated, s.title_sender, s.title_key, s.title, s.members, s.external, s.epoch, s.sequence, s.version, s.updated, s.expired,
 	s.pinned, EXISTS (SELECT 1 FROM msg_favorite f WHERE f.account = m.account AND f.space = s.id),
 	s.archived, s.pair IS NOT NULL AND EXISTS (SELECT 1 FROM msg_leaver l WHERE l.space = s.id AND l.account <> m.account),
-	m.account, m.role, m.joined_version, m.joined_sequence, m.last_read, m.mentioned, m.notify FROM msg_member m JOIN msg_space s ON s.id = m.space WHERE m.account = ? `
+	m.account, m.role, m.joined_version, m.joined_sequence, m.last_read, m.mentioned, m.notify, m.hidden_until FROM msg_member m JOIN msg_space s ON s.id = m.space WHERE m.account = ? `
 
 var (
 	getSpace    = Domain.Query(selectSpaces + `AND m.space = ?`)
@@ -53,7 +53,7 @@ func scanSpace(row store.Row) (s wire.Space, err error) {
 	)
 	err = row.Scan(&s.ID, &s.Domain, &pair, &s.Moderated, &title.Sender, &title.Content.Key, &title.Content.Data, &s.Members, &s.External,
 		&s.Epoch, &s.Sequence, &s.Version, &updated, &s.Expired, &pinned, &s.Favorite,
-		&s.Archived, &s.PeerGone, &account, &s.Role, &s.JoinedVersion, &s.JoinedSequence, &s.Read, &s.Mentioned, &s.Notify)
+		&s.Archived, &s.PeerGone, &account, &s.Role, &s.JoinedVersion, &s.JoinedSequence, &s.Read, &s.Mentioned, &s.Notify, &s.HiddenUntil)
 	s.Kind, s.Updated, s.Read = wire.Group, store.Time(updated), max(s.Read, s.Expired)
 	if first, second, direct := strings.Cut(pair.String, " "); direct {
 		if s.Kind, s.Peer = wire.Direct, first; first == account {

@@ -80,6 +80,8 @@ type Space struct {
 	Pinned   []int64 `json:"pinned,omitempty" doc:"Sequence numbers of the pinned messages, the latest pin first."`
 	Favorite bool    `json:"favorite,omitempty" doc:"You have marked the space as a favorite."`
 
+	HiddenUntil int64 `json:"hiddenUntil,omitempty" doc:"You have hidden the space from your list while its sequence number is below this one."`
+
 	Archived    bool `json:"archived,omitempty" doc:"An administrator has made the space read-only."`
 	PeerGone    bool `json:"peerGone,omitempty" doc:"The other account of a direct space is disabled or deleted, so nothing can be sent."`
 	Unreachable bool `json:"unreachable,omitempty" doc:"The installation that hosts the space does not respond, and this is its last known state."`

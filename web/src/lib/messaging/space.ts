@@ -211,6 +211,11 @@ export class Space {
     return this.state.favorite === true;
   }
 
+  /** @internal Whether the account has hidden the space, and no message has arrived since. */
+  get hidden(): boolean {
+    return this.state.sequence < (this.state.hiddenUntil ?? 0);
+  }
+
   /** @internal Earlier releases report none. */
   get retention(): wire.Retention | undefined {
     return this.state.retention;
@@ -224,6 +229,11 @@ export class Space {
   /** @internal The state follows with the appliance's event. */
   setFavorite(favorite: boolean): Promise<void> {
     return this.services.transport.call(favorite ? 'PUT' : 'DELETE', `${this.path}/settings/favorite`);
+  }
+
+  /** @internal The state follows with the appliance's event. */
+  setHidden(hidden: boolean): Promise<void> {
+    return this.services.transport.call(hidden ? 'PUT' : 'DELETE', `${this.path}/settings/hidden`);
   }
 
   /** @internal The state follows with the appliance's event. */

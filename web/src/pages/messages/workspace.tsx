@@ -14,6 +14,7 @@ import { Placeholder } from './placeholder';
 import { pathOfSpace, readRoute } from './route';
 import { SearchPanel } from './search/panel';
 import { listSpacesInOrder } from './sidebar/favorites';
+import { isListed } from './sidebar/hidden';
 import { Sidebar } from './sidebar/sidebar';
 
 const maxPeersWatched = 100;
@@ -58,7 +59,7 @@ function Navigation({ selected }: { selected: string }): VNode {
     if ((e.ctrlKey || e.metaKey) && e.key === 'k') {
       input.current?.focus();
     } else if (e.altKey && readArrowStep(e)) {
-      const spaces = listSpacesInOrder(client);
+      const spaces = listSpacesInOrder(client).filter((one) => isListed(one, selected));
       const next = spaces[spaces.findIndex(({ id }) => id === selected) + readArrowStep(e)];
       if (next) app.visit(pathOfSpace(next.id));
     } else return;

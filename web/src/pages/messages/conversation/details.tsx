@@ -21,6 +21,7 @@ import { AccessSetting } from '../open/access';
 import { canManageMembers, canRename } from '../permissions';
 import { renewPush } from '../pushsetup';
 import { RetentionSetting } from '../retention/setting';
+import { HideButton } from '../sidebar/hidden';
 import { XmppSettings } from '../xmpp/contact';
 
 export function Details({ space }: { space: Space }): VNode {
@@ -49,7 +50,7 @@ export function Details({ space }: { space: Space }): VNode {
         </header>
         <MemberList space={space} />
       </section>
-      {!space.info.peer && <Button small class="msg-leave" action="leave-space" onClick={confirmLeave}>{m('leave')}</Button>}
+      {space.info.peer ? <HideButton space={space} /> : <Button small class="msg-leave" action="leave-space" onClick={confirmLeave}>{m('leave')}</Button>}
     </div>
   );
 }

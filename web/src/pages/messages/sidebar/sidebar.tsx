@@ -17,6 +17,7 @@ import { useDirectorySearch } from '../people/directorysearch';
 import { PersonSummary } from '../people/labels';
 import { titleOf } from '../people/names';
 import { listSpacesInOrder } from './favorites';
+import { isListed } from './hidden';
 import { OptionsMenu } from './options';
 import { SpaceList } from './spacelist';
 
@@ -65,7 +66,7 @@ export function Sidebar({ selected, input, searchButton, onSearch }: SidebarProp
 
 function Results({ query, selected, onSearch }: { query: string } & Pick<SidebarProps, 'selected' | 'onSearch'>): VNode {
   const messaging = useMessaging();
-  const spaces = useSelector((client) => listSpacesInOrder(client).filter((space) => !query || matchesQuery(titleOf(client, space), query)));
+  const spaces = useSelector((client) => listSpacesInOrder(client).filter((space) => (query ? matchesQuery(titleOf(client, space), query) : isListed(space, selected))));
   const found = useDirectorySearch(query);
   const people = found.people.filter(({ account }) => !spaces.some((space) => space.info.peer === account));
   return (
