@@ -76,11 +76,12 @@ test('the device and the service mark the same matches', { timeout }, async () =
     await alice.search('merci OR shipped -@alice', ['Merci'])
     for (const [text, status] of [
       ['from:me in:oper', '4 results'], ['in:Operations -team', '2 results'], ['merci in:"Sales Europe"', 'No m'],
-      ['merci from:nobody', 'No sender matches “nobody”'], ['merci in:team', 'matches several conversations'], ['merci -from:me', 'Use from: only once'],
+      ['merci from:nobody', 'Nothing from “nobody”'], ['merci in:team', 'matches several conversations'], ['merci -from:me', 'Use from: only once'],
     ]) {
       await alice.search(text, [])
       await alice.see('.msg-search', status)
     }
+    await alice.search('from:Alice Moreau AND merci', ['Merci'])
     await alice.search('merci OR shipped from:"alice moreau" in:#operations', ['Merci', 'shipped'])
   }
   await checkQueries()

@@ -20,11 +20,15 @@ var (
 	exclusion = lazyregexp.New(`^-[\pL\p{So}"@:]`)
 )
 
-// ParseQuery parses words, quoted phrases, -exclusions and OR. Every text is a valid query: a phrase
-// that is not closed extends to the end, and an OR that lacks an operand is a word.
+// ParseQuery parses words, quoted phrases, -exclusions, AND and OR. Every text is a valid query: a phrase
+// that is not closed extends to the end, and an AND or OR that lacks an operand is a word.
 func ParseQuery(text string) (q Query) {
 	var fields []string
-	for _, field := range queryField().FindAllString(normalizeQuery(text), -1) {
+	all := queryField().FindAllString(normalizeQuery(text), -1)
+	for i, field := range all {
+		if field == "AND" && i > 0 && i < len(all)-1 {
+			continue // a space means the same
+		}
 		if !exclusion().MatchString(field) {
 			fields = append(fields, field)
 		} else if words := parseWords(field); len(words) > 0 {

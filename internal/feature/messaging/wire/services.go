@@ -81,6 +81,8 @@ type Query struct {
 	Sender string    `json:"sender,omitempty"` // an account
 	Before time.Time `json:"before,omitzero"`
 	Limit  int       `json:"limit,omitempty"` // default: 20
+	// MailFrom selects incoming mail whose From field has these words. With Sender, either may match.
+	MailFrom string `json:"mailFrom,omitempty"`
 	// Aliases has, for words of Text, the mentions and emoji that they also match.
 	Aliases map[string][]string `json:"aliases,omitempty"`
 }

@@ -139,6 +139,9 @@ export function splitFields(query: string): string[] {
   return normalizeText(query).replace(/[“”„]/g, '"').replace(hebrewAcronym, '\u05f4').match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
 }
 
+/** An AND between two fields means the same as a space. One that lacks an operand is a word. */
+export const isAndOperator = (field: string, i: number, fields: readonly string[]): boolean => field === 'AND' && i > 0 && i < fields.length - 1;
+
 /** An OR that lacks an operand is a word. */
 function splitAlternatives(fields: readonly string[]): string[] {
   const alternatives: string[][] = [[]];
@@ -157,7 +160,7 @@ function compileConjunctions(texts: readonly string[]): Conjunction[] {
 
 /** Compiles a query to a function that returns the matching parts of a text, or null if it does not match. */
 export function compileQuery(query: string): (text: string) => string[] | null {
-  const fields = splitFields(query);
+  const fields = splitFields(query).filter((field, i, all) => !isAndOperator(field, i, all));
   const exclusions = compileConjunctions(fields.filter(isExclusion));
   const alternatives = compileConjunctions(splitAlternatives(fields.filter((field) => !isExclusion(field))));
   const matchesAll = alternatives.length === 0 && (exclusions.length > 0 || fields.join() === '*');

@@ -14,12 +14,14 @@ const maxHits = 50;
 
 /** Selects the messages that have all words and quoted phrases of `text`. */
 export interface SearchQuery {
-  /** At most 1024 bytes and 32 words. `OR` separates alternatives, and `-word` excludes messages. */
+  /** At most 1024 bytes and 32 words. `AND` is implied, `OR` separates alternatives, and `-word` excludes messages. */
   readonly text: string;
   /** The ID of a space. By default, all spaces that the account belongs to now. */
   readonly space?: string;
   /** The sender's account. */
   readonly sender?: string;
+  /** @internal Selects the mail whose From field has these words. With `sender`, either may match. */
+  readonly mailFrom?: string;
   /** Only earlier messages match: a time, or the `next` of the previous page. */
   readonly before?: Date | string;
   /** 1 to 50. The default is 20. */
@@ -74,8 +76,8 @@ export async function searchMessages(channel: ServiceChannel, spaces: readonly S
   return searchLoaded(spaces, query, limit);
 }
 
-async function searchIndex(channel: ServiceChannel, spaces: readonly Space[], { text, space, sender, before, limit, aliases }: SearchQuery): Promise<SearchResults> {
-  const output = await channel.call<Output>('search', 'query', { text, space, sender, before: before || undefined, limit, aliases });
+async function searchIndex(channel: ServiceChannel, spaces: readonly Space[], { text, space, sender, mailFrom, before, limit, aliases }: SearchQuery): Promise<SearchResults> {
+  const output = await channel.call<Output>('search', 'query', { text, space, sender, mailFrom, before: before || undefined, limit, aliases });
   const hits = await Promise.all((output.hits ?? []).map(async (hit): Promise<SearchHit[]> => {
     const found = spaces.find(({ id }) => id === hit.space);
     if (!found) return [];
@@ -84,16 +86,23 @@ async function searchIndex(channel: ServiceChannel, spaces: readonly Space[], { 
   return { hits: hits.flat(), next: output.next ?? '', incomplete: output.incomplete ?? false, scope: 'all', ...(output.indexing && { indexing: true }) };
 }
 
+function compileSenderFilter({ sender, mailFrom }: SearchQuery): (message: Message) => boolean {
+  if (!mailFrom) return (message) => !sender || message.sender === sender;
+  const findInAuthor = compileQuery(mailFrom);
+  return ({ sender: account, webhook }) => account === sender || (webhook?.mail === true && findInAuthor(webhook.username ?? '') !== null);
+}
+
 async function searchLoaded(spaces: readonly Space[], query: SearchQuery, limit: number): Promise<SearchResults> {
   const before = query.before ? new Date(query.before).getTime() : Infinity;
   const findMatches = compileQuery(query.text);
+  const matchesSender = compileSenderFilter(query);
   const hits: SearchHit[] = [];
   const selected = spaces.filter(({ id }) => !query.space || id === query.space);
   await loadUnopenedThreads(selected);
   for (const space of selected) {
     for (const message of space.listLoaded()) {
-      const { content, sender, created, webhook } = message;
-      if (!content || created.getTime() >= before || (query.sender && sender !== query.sender)) continue;
+      const { content, created, webhook } = message;
+      if (!content || created.getTime() >= before || !matchesSender(message)) continue;
       const names = (content.files ?? []).map(({ name }) => name);
       const aliased = Object.entries(query.aliases ?? {}).filter(([, aliases]) => aliases.some((alias) => content.text.includes(alias.replace(/\ufe0f$/, ''))));
       const matches = findMatches([content.text, ...names, webhook?.name, webhook?.username, ...aliased.map(([word]) => word)].join('\n'));

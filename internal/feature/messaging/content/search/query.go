@@ -26,7 +26,7 @@ type query struct {
 	env    content.Env
 	key    indexKey
 	words  terms.Query
-	sender string
+	sender senderFilter
 	before int64 // microseconds
 	limit  int
 	// The delivery filter applies to a bot outside its direct spaces.
@@ -40,14 +40,14 @@ type query struct {
 }
 
 func parseQuery(env content.Env, in wire.Query) (*query, error) {
-	if len(in.Text) > wire.MaxQueryBytes {
-		return nil, wire.Errorf(wire.CodeTooLarge, "the query has %d bytes; the limit is %d", len(in.Text), wire.MaxQueryBytes)
+	if size := max(len(in.Text), len(in.MailFrom)); size > wire.MaxQueryBytes {
+		return nil, wire.Errorf(wire.CodeTooLarge, "the query has %d bytes; the limit is %d", size, wire.MaxQueryBytes)
 	}
-	q := &query{env: env, words: terms.ParseQuery(in.Text), sender: in.Sender, before: math.MaxInt64, limit: cmp.Or(in.Limit, defaultHits)}
+	q := &query{env: env, words: terms.ParseQuery(in.Text), sender: newSenderFilter(in.Sender, in.MailFrom), before: math.MaxInt64, limit: cmp.Or(in.Limit, defaultHits)}
 	if q.started = time.Now(); !in.Before.IsZero() {
 		q.before = in.Before.UnixMicro()
 	}
-	switch words := q.words.CountWords(); {
+	switch words := max(q.words.CountWords(), q.sender.countWords()); {
 	case words > wire.MaxQueryTerms:
 		return nil, wire.Errorf(wire.CodeTooLarge, "the query has %d words; the limit is %d", words, wire.MaxQueryTerms)
 	case q.limit < 1 || q.limit > wire.MaxHits:
@@ -72,14 +72,14 @@ func (q *query) addAliases(byWord map[string][]string) error {
 
 // buildCondition returns the condition that candidates satisfy.
 func (q *query) buildCondition() terms.Condition {
-	words := terms.Condition{Operator: terms.HasPrefix, Term: senderTermPrefix} // every message
-	if required, ok := q.words.BuildCondition(); ok {
-		words = terms.Condition{Operator: terms.HasAny, Operands: []terms.Condition{required, {Term: overflowTerm}}}
+	return q.sender.restrictCondition(buildWordCondition(q.words))
+}
+
+func buildWordCondition(words terms.Query) terms.Condition {
+	if required, ok := words.BuildCondition(); ok {
+		return terms.Condition{Operator: terms.HasAny, Operands: []terms.Condition{required, {Term: overflowTerm}}}
 	}
-	if q.sender == "" {
-		return words
-	}
-	return terms.Condition{Operator: terms.HasAll, Operands: []terms.Condition{{Term: senderTermPrefix + q.sender}, words}}
+	return terms.Condition{Operator: terms.HasPrefix, Term: senderTermPrefix} // every message
 }
 
 // admitWork reports whether a message of that time could be on the page, and the work limit allows
@@ -126,7 +126,7 @@ func (q *query) checkCandidates(ctx context.Context, refs []contentlink.MessageR
 // checkCandidate adds a message to the hits if it matches and is among the newest.
 func (q *query) checkCandidate(ctx context.Context, space string, m wire.Message) error {
 	position, _ := slices.BinarySearchFunc(q.hits, m, func(h wire.Hit, m wire.Message) int { return m.Created.Compare(h.Message.Created) })
-	if position > q.limit || m.Created.UnixMicro() >= q.before || q.sender != "" && m.Sender != q.sender {
+	if position > q.limit || m.Created.UnixMicro() >= q.before || !q.sender.mayMatch(m.Sender) {
 		return nil
 	}
 	if q.bot != "" && !m.Concerns(q.bot) && !slices.Contains(q.direct, space) {
@@ -140,6 +140,8 @@ func (q *query) checkCandidate(ctx context.Context, space string, m wire.Message
 		return nil
 	} else if err != nil {
 		return err
+	} else if !q.sender.matchMessage(m.Sender, plaintext) {
+		return nil
 	}
 	if matches := q.words.Match(analyzeMessage(plaintext)); matches != nil {
 		q.hits = slices.Insert(q.hits, position, wire.Hit{Space: space, Message: m, Matches: matches})

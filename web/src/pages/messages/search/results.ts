@@ -6,7 +6,7 @@ import type { SearchQuery, SearchResults } from '../../../lib/messaging/search';
 import type { Space } from '../../../lib/messaging/space';
 import { useMessaging } from '../context';
 import { findAliases } from './aliases';
-import { applyOperators } from './operators';
+import { applyOperators, createUnknownNameFailure } from './operators';
 
 const firstRepeatMs = 1000;
 const maxRepeatMs = 30_000;
@@ -53,7 +53,10 @@ export function useMessageSearch(initial: SearchQuery): MessageSearch {
   const { query, results, loading } = state;
   const searchMessages = async (typed: SearchQuery): Promise<Page> => {
     const page = await applyOperators(client, typed);
-    return { ...await client.search({ ...page, aliases: await findAliases(client.directory, page.text) }), space: page.space };
+    const found = await client.search({ ...page, aliases: await findAliases(client.directory, page.text) });
+    const hasNothing = !results && found.hits.length === 0 && !found.incomplete && !found.indexing;
+    if (hasNothing && page.mailFrom && !page.sender) throw createUnknownNameFailure('from', page.mailFrom);
+    return { ...found, space: page.space };
   };
   useLayoutEffect(() => {
     if (!query || !loading) return;
