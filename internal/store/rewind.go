@@ -84,6 +84,28 @@ func DetectRewinds(ctx context.Context, s *Store, cfg RewindConfig) error {
 	return nil
 }
 
+// RecordRewind repairs and reports a rewind that the store cannot notice, because RewindConfig.File went
+// back with the database. It does nothing without [DetectRewinds].
+func RecordRewind(ctx context.Context, s *Store, keptUntil, noticed time.Time) error {
+	d := s.rewinds.Load()
+	if d == nil {
+		return nil
+	}
+	if err := s.Update(ctx, func(tx *Tx) error {
+		h, err := readHistory(tx, d.writer)
+		if err == nil {
+			err = d.cfg.Repair(tx)
+		}
+		if err != nil {
+			return err
+		}
+		return h.beginEpoch(tx, 0, Micros(keptUntil), Micros(noticed))
+	}); err != nil {
+		return err
+	}
+	return d.check(func(f func(*Tx) error) error { return s.retryTransaction(ctx, checkTx, f) })
+}
+
 // check repairs a rewind and adopts a new epoch, in a transaction at the isolation level READ COMMITTED.
 func (d *rewindDetector) check(transact func(func(*Tx) error) error) error {
 	d.mu.Lock()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/lineage"
 )
 
@@ -20,8 +21,8 @@ func (k *Keeper) loadLine(ctx context.Context) (err error) {
 	return err
 }
 
-// detectOverlap looks for recent backups that another copy of this installation has made since this line
-// began. If the destination cannot be listed, the last result stands.
+// detectOverlap looks for recent backups of another installation, or of another copy of this one. If the
+// destination cannot be listed, the last result stands.
 func (k *Keeper) detectOverlap(ctx context.Context, now time.Time) {
 	if !k.cfg.Internal.DetectOverlap {
 		return
@@ -31,21 +32,32 @@ func (k *Keeper) detectOverlap(ctx context.Context, now time.Time) {
 		return
 	}
 	recent := slices.DeleteFunc(slices.Concat(incremental, full), func(n backup.Name) bool {
-		return now.Sub(n.Made).Abs() >= overlapIntervals*k.cfg.Every || n.String() == k.status.File
+		return now.Sub(n.Made).Abs() >= overlapIntervals*k.cfg.Every
 	})
 	slices.SortFunc(recent, func(a, b backup.Name) int { return b.Made.Compare(a.Made) })
-	var found string
-	for _, s := range lineage.NewIndex(k.cfg.Place).ListSpans(ctx, recent) {
-		if s.Installation == k.installation && s.ID != k.line.ID && s.Times[0].After(k.line.Began) {
-			found = fmt.Sprintf("this machine writes the line %q, and another copy of this installation wrote the line %q at %s",
-				lineage.FormatID(k.line.ID), lineage.FormatID(s.ID), s.Times[0].Format(time.RFC3339))
-			break
-		}
-	}
+	found := k.describeOverlap(lineage.NewIndex(k.cfg.Place).ListSpans(ctx, recent), now)
 	if found != "" && k.status.Overlap == "" {
-		k.log.Error("another copy of this installation backs up to the same destination", "detail", found)
+		k.log.Error("another machine backs up to the same destination", "detail", found)
 	}
 	k.status.Overlap = found
+}
+
+// describeOverlap passes over a line or an installation that had stopped when this one began to write.
+func (k *Keeper) describeOverlap(spans []lineage.Span, now time.Time) string {
+	first := now
+	if i := slices.IndexFunc(spans, func(s lineage.Span) bool { return s.Installation == k.installation && s.ID == k.line.ID }); i >= 0 {
+		first = spans[i].Times[len(spans[i].Times)-1]
+	}
+	for _, s := range spans {
+		switch last := s.Times[0]; {
+		case s.Installation == k.installation && s.ID != k.line.ID && last.After(k.line.Began):
+			return fmt.Sprintf("this machine writes the line %q, and another copy of this installation wrote the line %q at %s",
+				lineage.FormatID(k.line.ID), lineage.FormatID(s.ID), last.Format(time.RFC3339))
+		case s.Installation != k.installation && s.Installation != "" && last.After(first):
+			return fmt.Sprintf("%v at %s", destination.ErrShared, last.Format(time.RFC3339))
+		}
+	}
+	return ""
 }
 
 // isConcurrent reports whether another line has made a backup since this one began.

@@ -5,12 +5,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/lineage"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 )
@@ -35,5 +37,26 @@ func TestForgottenCopyKeepsTheOriginalsLastBackups(t *testing.T) {
 	drill.backUpDays(5)
 	if kept := drill.kept(); slices.Contains(kept, inherited) || !slices.Contains(kept, last) {
 		t.Errorf("kept %v", kept)
+	}
+}
+
+func TestSharedDestinationIsReported(t *testing.T) {
+	to := place.Folder{In: t.TempDir(), Name: "core"}
+	first, second := newSite(t, to), newSite(t, to)
+	for _, s := range []*site{first, second} {
+		s.cfg.Internal.DetectOverlap = true
+		s.restart()
+	}
+	first.pass(0)
+	if status := second.pass(time.Minute); status.Overlap != "" {
+		t.Errorf("an installation that may have been replaced: %s", status.Overlap)
+	}
+	for _, s := range []*site{first, second} {
+		if status := s.pass(time.Hour); !strings.HasPrefix(status.Overlap, destination.ErrShared.Error()) {
+			t.Errorf("while both write: %q", status.Overlap)
+		}
+	}
+	if status := second.pass(3 * time.Hour); status.Overlap != "" {
+		t.Errorf("after the other has stopped: %s", status.Overlap)
 	}
 }

@@ -97,6 +97,8 @@ type Config struct {
 	Internal struct {
 		GetLine       func(context.Context) (lineage.Line, error) // nil: the original line
 		DetectOverlap bool                                        // fill in Status.Overlap
+		// BeginLine returns the line that replaces one with backups which this machine has forgotten. It may be nil.
+		BeginLine func(ctx context.Context, parent lineage.Line, from, now time.Time) (lineage.Line, error)
 	}
 }
 
@@ -162,6 +164,9 @@ func Open(cfg Config) (*Keeper, error) {
 	if k.status, err = Read(cfg.Dir, cfg.Where); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		k.log.Warn("cannot read the backup status", "err", err)
 	}
+	if k.status.Checked.IsZero() { // any attempt may have stored a backup
+		k.advanceChecked(pickLater(k.status.Tried, k.status.Running))
+	}
 	return k, nil
 }
 
@@ -181,6 +186,9 @@ func (k *Keeper) Run(ctx context.Context) error {
 	requests := newRequestWatcher(k.cfg.RequestFile)
 	if tried := k.status.Tried; !tried.IsZero() && requests.modified.Truncate(time.Second).After(tried) {
 		requests.modified = time.Time{} // it was made while no Keeper ran
+	}
+	if k.isRewound(ctx, time.Now()) {
+		k.runBackup(ctx, time.Now()) // which begins a line, before any service continues the old one
 	}
 	for due := time.After(delay); ; {
 		select {
@@ -225,6 +233,7 @@ func (k *Keeper) runBackup(ctx context.Context, reading time.Time) time.Time {
 	}
 	k.tell("backup", err)
 	if err == nil { // the rest of the set need not wait for the remaining steps
+		k.advanceChecked(now)
 		s.Stored, s.SignedFile, s.Signer = time.Now().UTC(), "", ""
 		if key := k.cfg.Source.SigningKey; key != nil {
 			s.SignedFile, s.Signer = name.String(), fmt.Sprintf("%x", key.Public())
@@ -288,6 +297,9 @@ func (k *Keeper) lookAfter(ctx context.Context, name backup.Name, retentionTime 
 func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, size int64, err error) {
 	name = backup.Name{Of: k.cfg.Of, Made: now}
 	if err := k.loadLine(ctx); err != nil {
+		return name, 0, err
+	}
+	if err := k.checkRewind(ctx, now); err != nil {
 		return name, 0, err
 	}
 	known, source := k.known, k.cfg.Source

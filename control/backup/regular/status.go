@@ -34,10 +34,12 @@ type Status struct {
 	Digest     string `json:"digest,omitempty"`
 	FullDigest string `json:"full_digest,omitempty"`
 	FullBytes  int64  `json:"full_bytes,omitempty"`
-	// Overlap describes another copy of this installation that backs up to the destination, if there is one.
+	// Overlap describes another installation, or copy of this one, that backs up to the destination, if there is one.
 	Overlap string `json:"overlap,omitempty"`
 	// Unusable is the name of the last full backup that was found missing or damaged.
 	Unusable string `json:"unusable,omitempty"`
+	// Checked is the time up to which the Keeper knows of all backups of its line in the destination.
+	Checked time.Time `json:"checked,omitzero"`
 }
 
 // Read returns how the backups in a place are, by the folder and the place of a Config. The folder may be another user's.

@@ -14,6 +14,8 @@ var (
 	ErrFull = errors.New("not enough space")
 	// ErrNoMarker means that a destination is not known to be the right one, so nothing is written to it.
 	ErrNoMarker = errors.New("the destination lacks its marker")
+	// ErrShared means that two installations back up to one destination, from which a restore could mix them.
+	ErrShared = errors.New("another installation wrote a backup to this destination")
 )
 
 // IsFull reports whether removing files may correct an error.

@@ -67,5 +67,8 @@ func (s Span) Overlaps(other Span) bool {
 }
 
 func (s Span) beganBefore(t time.Time) bool {
+	if s.Rewound && s.From.Before(t) { // nobody chose to give up the later backups
+		return true
+	}
 	return s.Began.Before(t) || s.Times[len(s.Times)-1].Before(t) // the clock may have been ahead at the restore
 }

@@ -1,7 +1,8 @@
 // Package lineage tells the backups of an installation from those of its restored copies.
 //
-// Each restore begins a [Line], which scheduled backups name in a stanza of their age header. The header
-// can be read without a key. Its MAC binds it to the payload, so a relabeled backup does not decrypt.
+// Each restore begins a [Line], and so does a machine that has returned from an image. Scheduled backups
+// name it in a stanza of their age header. The header can be read without a key. Its MAC binds it to the
+// payload, so a relabeled backup does not decrypt.
 package lineage
 
 import (
@@ -34,6 +35,8 @@ type Line struct {
 	From   time.Time `json:"from,omitzero"`  // the time of the parent's last backup that this line continues
 	// Standalone marks a service that runs apart from the appliance, and so has lines of its own.
 	Standalone bool `json:"standalone,omitempty"`
+	// Rewound marks a line that no restore began: at Began, the machine found that it had gone back to From.
+	Rewound bool `json:"rewound,omitempty"`
 }
 
 // Begin returns a new line.

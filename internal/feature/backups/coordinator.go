@@ -63,7 +63,7 @@ type Coordinator struct {
 	started      time.Time
 	name         string // of the node; empty outside a cluster
 	coreKey      string
-	getLine      func(context.Context) (lineage.Line, error)
+	line         *currentLine
 
 	mu          sync.Mutex
 	history     []adminops.BackupSet // newest first
@@ -73,7 +73,7 @@ type Coordinator struct {
 // NewCoordinator must be called before the services start. prepareUnits makes root prepare the systemd
 // units again.
 func NewCoordinator(node Node, prepareUnits func(context.Context) error, log *slog.Logger) *Coordinator {
-	c := &Coordinator{node: node, log: log, prepareUnits: prepareUnits, started: time.Now(), getLine: node.Core.cacheLine(false)}
+	c := &Coordinator{node: node, log: log, prepareUnits: prepareUnits, started: time.Now(), line: &currentLine{target: node.Core}}
 	scheduled := len(node.Config.Backup.To) > 0
 	err := markRecordingBackups(node.Core.Dir, scheduled && node.Config.Backup.Recordings)
 	if scheduled {
@@ -108,7 +108,7 @@ func (c *Coordinator) Start(group *run.Group) error {
 		d.prepare = c.prepareServices
 		for _, target := range targets {
 			getOrder := func() order { return c.buildOrder(d, c.readParts(to), target.Name) }
-			r := route{to: to, node: c.name, open: d.open, getOrder: getOrder, getLine: c.getLine}
+			r := route{to: to, node: c.name, open: d.open, getOrder: getOrder, line: c.line}
 			if err := schedule.startKeeper(group, target, r, n.Version, c.log); err != nil {
 				return err
 			}
@@ -144,13 +144,18 @@ func (c *Coordinator) sendOrders(ctx context.Context, d *writer) error {
 	var calls sync.WaitGroup
 	defer calls.Wait()
 	deliveries := map[string]*delivery{}
+	var checked time.Time
 	for interval := activeInterval; run.Sleep(ctx, interval); {
-		line, err := c.getLine(ctx)
+		parts, getLine := c.readParts(d.to), c.line.get
+		if !parts[0].Checked.Equal(checked) { // the node with the lease may have begun a line
+			checked, getLine = parts[0].Checked, c.line.refresh
+		}
+		line, err := getLine(ctx)
 		if err != nil { // the appliance's own backup reports it
 			interval = orderInterval
 			continue
 		}
-		parts, now := c.readParts(d.to), time.Now()
+		now := time.Now()
 		for service, t := range parts.assignTurns(now) {
 			last := cmp.Or(deliveries[service], &delivery{at: c.started.Add(time.Minute)}) // no overdue part precedes the first set
 			if deliveries[service] = last; service == supervisor.Core || service == supervisor.Recordings || !last.busy.TryLock() {
@@ -214,7 +219,7 @@ func (c *Coordinator) watchSets(ctx context.Context, d *writer) error {
 // finishSet checks and signs a set whose parts are complete, and makes it the one that is never pruned.
 // The first failure in a row begins another set.
 func (c *Coordinator) finishSet(ctx context.Context, d *writer, parts partStatuses, set adminops.BackupSet) error {
-	line, err := c.getLine(ctx)
+	line, err := c.line.get(ctx)
 	m := setManifest{Line: lineage.FormatID(line.ID), Node: c.name}
 	for _, t := range c.node.ListTargets() {
 		if i := slices.IndexFunc(parts, func(p partStatus) bool { return p.service == t.Name }); i >= 0 {
@@ -228,6 +233,7 @@ func (c *Coordinator) finishSet(ctx context.Context, d *writer, parts partStatus
 		return err // the files may be intact on a share that is not mounted, which has a fault of its own
 	}
 	if err == nil {
+		c.forgetSwappedSets(ctx, d) // before the manifests of lost sets are pruned
 		err = m.store(ctx, d.open, readCoreKey(c.node.Core.Dir), d.stateDir)
 	}
 	switch {

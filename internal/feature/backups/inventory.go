@@ -15,6 +15,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/outage"
 )
 
 const inventoryName = "inventory.json"
@@ -39,6 +41,8 @@ type inventory struct {
 	SigningKey ed25519.PublicKey `json:"signing_key,omitempty"`
 	// Line becomes the parent of the line that a restore of this backup begins.
 	Line lineage.Line `json:"line,omitzero"`
+	// Rewinds has each time that the database went back without a restore.
+	Rewinds []outage.Rewind `json:"rewinds,omitempty"`
 	// Trust is, in the KMS's backup, what authenticates the other parts.
 	Trust *trustList `json:"trust,omitempty"`
 }
@@ -59,6 +63,9 @@ func (t Target) collectAttachments() (_ map[string][]byte, err error) {
 	inv, attachments := inventory{Service: t.Name, Alone: t.alone}, map[string][]byte{}
 	if inv.Line, err = t.readLine(); err != nil {
 		return nil, err
+	}
+	if t.Running != nil {
+		inv.Rewinds = store.ListRewinds(t.Running)
 	}
 	if t.fillInventory != nil {
 		if err := t.fillInventory(&inv); err != nil {

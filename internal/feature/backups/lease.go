@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/internal/control/lineage"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -23,6 +24,8 @@ const (
 	missedRenewals = 4
 	releaseTimeout = time.Second
 )
+
+var errLeaseLost = errors.New("another node has taken over the backups")
 
 // lease is the database row that names the node which backs up to one destination.
 type lease struct {
@@ -97,7 +100,7 @@ func (k *sharedKeeper) step(ctx context.Context) (err error) {
 			return err
 		}
 		if current.Holder == k.self && k.keeper != nil || current.Status.Tried.IsZero() {
-			current.Status = local
+			current.Status, _ = regular.Read(k.cfg.Dir, k.cfg.Where) // local may precede a publishStatus
 		}
 		current.Holder, current.Renewals, missed = k.self, current.Renewals+1, 0
 		return sharedstate.Put(tx, k.leaseName(), current, time.Time{})
@@ -116,6 +119,9 @@ func (k *sharedKeeper) step(ctx context.Context) (err error) {
 		return nil
 	}
 	k.stopKeeper()
+	if current.Holder == k.self { // the lease lacks the backups that this node made while it could not renew it
+		current.Status.Checked = pickLater(current.Status.Checked, local.Checked)
+	}
 	if current.Status != local {
 		if err := regular.Write(k.cfg.Dir, k.cfg.Where, current.Status); err != nil && current.Holder != k.self {
 			return err // a holder goes on: its Keeper reports the same failure
@@ -140,7 +146,18 @@ func (k *sharedKeeper) startKeeper(ctx context.Context) error {
 		if err := checkInstallation(ctx, k.db, installation); err != nil {
 			return nil, err
 		}
+		if cfg.Internal.BeginLine != nil && errors.Is(k.publishStatus(ctx), errLeaseLost) { // a database that cannot write is still backed up
+			return nil, errLeaseLost
+		}
 		return k.cfg.Source.Attach()
+	}
+	if begin := cfg.Internal.BeginLine; begin != nil {
+		cfg.Internal.BeginLine = func(ctx context.Context, parent lineage.Line, from, now time.Time) (lineage.Line, error) {
+			if err := k.publishStatus(ctx); err != nil { // the later backups may be those of a successor
+				return parent, err
+			}
+			return begin(ctx, parent, from, now)
+		}
 	}
 	keeper, err := regular.Open(cfg)
 	if err != nil {
@@ -150,6 +167,23 @@ func (k *sharedKeeper) startKeeper(ctx context.Context) error {
 	k.keeper = run.NewGroup(ctx)
 	k.keeper.Go("backup to "+k.cfg.Where, func(ctx context.Context) error { return runKeeper(ctx, keeper, k.follower) })
 	return nil
+}
+
+// publishStatus stores the status ahead of the next renewal. A successor that did not know of a backup
+// would conclude that the cluster has gone back in time.
+func (k *sharedKeeper) publishStatus(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, renewInterval)
+	defer cancel()
+	return k.db.Update(ctx, func(tx *store.Tx) error {
+		var current lease
+		if _, err := sharedstate.Get(tx, k.leaseName(), time.Time{}, &current); err != nil {
+			return err
+		} else if current.Holder != k.self {
+			return errLeaseLost
+		}
+		current.Status, _ = regular.Read(k.cfg.Dir, k.cfg.Where) // the Keeper has just written it
+		return sharedstate.Put(tx, k.leaseName(), current, time.Time{})
+	})
 }
 
 func (k *sharedKeeper) stopKeeper() {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/lineage"
@@ -64,21 +63,6 @@ func (t Target) loadLine(ctx context.Context) (line lineage.Line, _ error) {
 		err = t.writeLine(line)
 	}
 	return line, errors.Join(err, db.Close())
-}
-
-// cacheLine returns loadLine with a cache. A line changes only while the process is stopped.
-func (t Target) cacheLine(standalone bool) func(context.Context) (lineage.Line, error) {
-	var cached atomic.Pointer[lineage.Line]
-	return func(ctx context.Context) (lineage.Line, error) {
-		if line := cached.Load(); line != nil {
-			return *line, nil
-		}
-		line, err := t.loadLine(ctx)
-		if line.Standalone = standalone; err == nil {
-			cached.Store(&line)
-		}
-		return line, err
-	}
 }
 
 // beginLine gives the restored installation a line of its own. It comes before the data, so that an

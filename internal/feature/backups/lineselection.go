@@ -44,7 +44,10 @@ func selectLine(spans []lineage.Span, name string, limit time.Time) (chosen line
 		return chosen, nil
 	}
 	candidates = slices.DeleteFunc(candidates, func(s lineage.Span) bool { return s.Header != chosen.Header && !s.Overlaps(chosen) })
-	if len(candidates) > 1 {
+	if len(candidates) > 1 && slices.ContainsFunc(candidates, func(s lineage.Span) bool { return s.Rewound }) {
+		return chosen, fmt.Errorf("a machine went back in time, as after its return from an image, so each of these lines has changes that another lacks. "+
+			"Repeat the command with the line to keep:%s", describeLines(candidates))
+	} else if len(candidates) > 1 {
 		return chosen, fmt.Errorf("several copies of this installation have made backups at the same time, as after a drill or a move. "+
 			"Repeat the command with the line that your users have worked on:%s", describeLines(candidates))
 	}
@@ -55,7 +58,9 @@ func describeLines(spans []lineage.Span) string {
 	var text strings.Builder
 	for _, s := range spans {
 		origin := "the first installation"
-		if s.ID != "" {
+		if s.Rewound {
+			origin = fmt.Sprintf("began at %s, and lacks the changes of %q after %s", formatTime(s.Began), lineage.FormatID(s.Parent), formatTime(s.From))
+		} else if s.ID != "" {
 			origin = fmt.Sprintf("restored at %s from %q as of %s", formatTime(s.Began), lineage.FormatID(s.Parent), formatTime(s.From))
 		}
 		fmt.Fprintf(&text, "\n  --line %-10s  last backup at %s; %s", lineage.FormatID(s.ID), formatTime(s.Times[0]), origin)

@@ -2,6 +2,8 @@ package backups
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"slices"
 	"time"
 
@@ -9,6 +11,37 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 )
+
+// forgetSwappedSets drops the sets that are on another disk. The disk counts as swapped if it has no trace
+// of the last complete set: one that is merely damaged leaves its manifest or the appliance's part.
+func (c *Coordinator) forgetSwappedSets(ctx context.Context, d *writer) {
+	dir, err := d.open(manifestDir)
+	if err != nil {
+		return
+	}
+	manifests, err := dir.List(ctx)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return
+	}
+	files, err := d.place.List(ctx)
+	isElsewhere := func(set adminops.BackupSet) bool {
+		if set.Destination != d.to || set.State != adminops.BackupComplete || len(set.Parts) == 0 {
+			return false
+		}
+		core, ok := backup.ParseName(set.Parts[0].File)
+		return ok && !slices.Contains(files, core.String()) && !slices.ContainsFunc(manifests, func(name string) bool {
+			m, _ := parseManifestName(name)
+			return m.Began.Equal(core.Made)
+		})
+	}
+	if err != nil || !isElsewhere(d.readCompleteSet()) {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.history = slices.DeleteFunc(c.history, isElsewhere)
+	c.log.Info("the backup destination was swapped or emptied; the sets that it lacks are no longer listed", "to", d.to)
+}
 
 // markLostSets marks the earlier sets as incomplete whose part of the appliance has vanished, or that
 // need a full backup which its service has found unusable.

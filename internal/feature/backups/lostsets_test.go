@@ -2,8 +2,11 @@ package backups
 
 import (
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
@@ -31,4 +34,33 @@ func TestLostSetsAreMarked(t *testing.T) {
 			t.Errorf("the set of %s is %s", names[i], set.State)
 		}
 	}
+}
+
+func TestSwappedDiskLosesNoSets(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHistory(t, 0)
+		m := h.machines[0]
+		m.node.Config.Backup.KeepDays = 1
+		countSets := func() map[string]int {
+			h.backUp(m, fault{})
+			states := map[string]int{}
+			for _, set := range m.node.ListSets() {
+				states[string(set.State)]++
+			}
+			return states
+		}
+		countSets()
+		must.Succeed(t, os.Mkdir(h.to+".away", 0o700))
+		must.Get(m.node.AcceptDestination(h.to))(t)
+		for range 3 {
+			must.Succeed(t, os.Rename(h.to, h.to+".next"), os.Rename(h.to+".away", h.to), os.Rename(h.to+".next", h.to+".away"))
+			if states := countSets(); states["complete"] != 1 || states["incomplete"] != 0 {
+				t.Fatalf("after a swap: %v", states)
+			}
+		}
+		must.Succeed(t, os.Remove(filepath.Join(h.to, m.node.ListSets()[0].Parts[0].Service, m.node.ListSets()[0].Parts[0].File)))
+		if states := countSets(); states["complete"] != 1 || states["incomplete"] != 1 {
+			t.Errorf("after the loss of a file: %v", states)
+		}
+	})
 }

@@ -228,7 +228,7 @@ func (m *machine) writeSet(f fault) (files []string, overlap string, _ error) {
 	}
 	for _, target := range moveToEnd(m.node.ListTargets(), Target.isKMS) {
 		<-time.After(time.Second)
-		r := route{to: h.to, open: d.open, getLine: c.getLine, getOrder: func() order { return c.buildOrder(d, c.readParts(h.to), target.Name) }}
+		r := route{to: h.to, open: d.open, line: c.line, getOrder: func() order { return c.buildOrder(d, c.readParts(h.to), target.Name) }}
 		cfg := must.Get(schedule.configureKeeper(target, r, "test", log))(h)
 		cfg.Follow = func() time.Time { return time.Now().Add(-time.Second) }
 		if must.Get(regular.Open(cfg))(h).Step(ctx, time.Now()); ctx.Err() != nil {
@@ -242,7 +242,7 @@ func (m *machine) writeSet(f fault) (files []string, overlap string, _ error) {
 	}
 	err := c.finishSet(ctx, d, parts, set)
 	if err == nil {
-		m.completeAt = m.triedAt
+		m.completeAt, err = m.triedAt, c.saveSet(set)
 	}
 	return slices.Compact(files), parts[0].Overlap, err
 }

@@ -78,6 +78,21 @@ func (r *restorer) reportSet(targets []Target) {
 		"Also repeat later deactivations, revocations and legal holds\n", formatTime(made))
 }
 
+// reportRewinds names the earlier backups that have changes which the part's database has lost since.
+func (r *restorer) reportRewinds(j *restoreJob) {
+	if j.catalog == nil {
+		return
+	}
+	for _, rewind := range j.inventory.Rewinds {
+		noticed := rewind.Noticed.Truncate(time.Second)
+		if last, found := j.catalog.findBefore(noticed); found && last.Made.After(rewind.KeptUntil) {
+			fmt.Fprintf(r.out, "warning: the database of %s went back in time before %s was made, and lost changes that %s has. "+
+				"To get those instead of all later ones, repeat the restore with `--at %s`\n",
+				j.target.kind().Title(), j.file, last, formatTime(noticed.Add(-time.Second)))
+		}
+	}
+}
+
 // reportLaterSet reports that the services have written a set without the appliance. That fails a
 // verification unless the KMS's part names the appliance's last backup, which reportReplay then checks.
 func (r *restorer) reportLaterSet() {

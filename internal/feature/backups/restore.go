@@ -147,6 +147,7 @@ func Restore(ctx context.Context, c RestoreConfig, targets []Target, out io.Writ
 	}
 	r.reportSet(targets)
 	for _, j := range r.jobs {
+		r.reportRewinds(j)
 		r.reportOtherNodes(ctx, j)
 	}
 	if err == nil && c.Verify && r.defects > 0 {

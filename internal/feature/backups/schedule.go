@@ -81,10 +81,11 @@ func (s Schedule) Start(group *run.Group, target Target, version string, log *sl
 	if dataDir := os.Getenv(applianceVariable); dataDir != "" && len(s.To) > 0 {
 		return s.startFollowers(group, target, dataDir, version, log)
 	}
+	line := &currentLine{target: target, standalone: true}
 	for _, to := range s.To {
 		d, err := s.openWriter(to, target, "")
 		if err == nil {
-			r := route{to: to, open: d.open, getOrder: func() order { return order{} }, getLine: target.cacheLine(true)}
+			r := route{to: to, open: d.open, getOrder: func() order { return order{} }, line: line}
 			err = s.startKeeper(group, target, r, version, log)
 		}
 		if err != nil {
@@ -112,7 +113,6 @@ func (s Schedule) startFollowers(group *run.Group, service Target, dataDir, vers
 				}
 			}
 			r := route{to: to, node: node, open: func(string) (destination.Place, error) { return f, nil }, getOrder: f.getOrder, follower: f}
-			r.getLine = func(context.Context) (lineage.Line, error) { return f.getOrder().Line, nil }
 			if err := s.startKeeper(group, target, r, version, log); err != nil {
 				return err
 			}
@@ -130,8 +130,8 @@ type route struct {
 	to, node string
 	open     func(dir string) (destination.Place, error)
 	getOrder func() order
-	getLine  func(context.Context) (lineage.Line, error)
-	follower *follower // nil in the process that writes
+	line     *currentLine // nil in a follower, whose orders name the line
+	follower *follower    // nil in the process that writes
 }
 
 // startKeeper runs the backups of a target. Of the nodes that share a PostgreSQL database, one at a time does.
@@ -186,7 +186,14 @@ func (s Schedule) configureKeeper(target Target, r route, version string, log *s
 	if target.recordings != "" {
 		scheduleRecordings(&cfg, target, version)
 	}
-	cfg.Internal.GetLine, cfg.Internal.DetectOverlap = r.getLine, cfg.Follow == nil
+	switch {
+	case r.follower != nil:
+		cfg.Internal.GetLine = func(context.Context) (lineage.Line, error) { return r.getOrder().Line, nil }
+	case target.recordings != "":
+		cfg.Internal.GetLine = r.line.get
+	default:
+		cfg.Internal.GetLine, cfg.Internal.BeginLine, cfg.Internal.DetectOverlap = r.line.refresh, r.line.recordRewind, true
+	}
 	err = scheduleBlobCopies(&cfg, target, r.open, log)
 	return cfg, err
 }

@@ -81,7 +81,12 @@ func isSealKeyBesideData(kms string) bool {
 // whose destination lacks its marker or does not respond.
 func listBackupFindings(backups []adminops.BackupStatus, cfg config.Backup, now time.Time) (findings []health.Fault) {
 	for _, b := range backups {
-		if b.Overlap != "" {
+		if strings.HasPrefix(b.Overlap, destination.ErrShared.Error()) {
+			findings = append(findings, health.Fault{
+				Kind: health.BackupLinesOverlap, Subject: "backups", Found: b.Destination + ": " + b.Overlap,
+				Remedy: "give each installation its own directory or prefix; this clears after three backup intervals",
+			})
+		} else if b.Overlap != "" {
 			findings = append(findings, health.Fault{
 				Kind: health.BackupLinesOverlap, Subject: "backup lines", Found: b.Destination + ": " + b.Overlap,
 				Remedy: "stop the copy that your users do not work on; this clears after three backup intervals. Use `sotto restore --trial` for drills",

@@ -2,6 +2,7 @@ package messagingtest
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -58,6 +59,38 @@ func TestRestoreAsksWhichLine(t *testing.T) {
 	}
 	l.expect(true, "backup")
 	l.expect(true, restore+" --verify") // the third line overlaps no other
+}
+
+// A machine that returns from an image reports that, and its next sets do not hide the later ones.
+func TestImageDoesNotHideLaterBackups(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	l := startWithBackups(t, createDestination(t), "")
+	must.Get(l.SignUp(must.Context(t), "Alice"))(t)
+	openSpace := func() *messaging.Space {
+		return must.Get(must.Get(l.SignIn(must.Context(t), "Alice"))(t).OpenDirect(must.Context(t), l.Admin.Account()))(t)
+	}
+	send(t, openSpace(), "before")
+	l.expect(true, "backup")
+	must.Succeed(t, l.Stop(), exec.Command("cp", "-a", l.DataDir, l.DataDir+".image").Run(), l.Restart(must.Context(t)))
+	send(t, openSpace(), "after")
+	l.expect(true, "backup")
+
+	must.Succeed(t, l.Stop(), os.RemoveAll(l.DataDir), os.Rename(l.DataDir+".image", l.DataDir), l.Restart(must.Context(t)))
+	must.WaitFor(t, "the fault", func() bool {
+		_, body, err := l.Request(must.Context(t), "GET", "/readyz?strict", nil)
+		return err == nil && strings.Contains(string(body), "fault database_rewound")
+	})
+	l.expect(true, "backup")
+	must.Succeed(t, l.Stop())
+	restore := "restore --force --kit " + l.kit
+	l.expect(false, restore, "went back in time", "--line original")
+	l.expect(true, restore+" --line original")
+	must.Succeed(t, l.Restart(must.Context(t)))
+	if texts := readTexts(t, openSpace()); !slices.Equal(texts, []string{"before", "after"}) {
+		t.Errorf("messages: %q", texts)
+	}
+	l.expect(true, "backup")
+	l.expect(true, "restore --verify --kit "+l.kit)
 }
 
 func TestDamagedCopiesAreFoundAndReplaced(t *testing.T) {

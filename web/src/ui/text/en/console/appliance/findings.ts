@@ -110,6 +110,8 @@ const findings = [
   'it schedules no backups, and neither the appliance\'s backups nor its recovery kit have its keys',
   'start that KMS with --backup-key and --backup-to, and keep a copy of its seal key',
   'its last backup or test restore failed',
+  '{name}: another installation wrote a backup to this destination at {time}',
+  'give each installation its own directory or prefix; this clears after three backup intervals',
   'backup lines',
   '{name}: this machine writes the line "{own}", and another copy of this installation wrote the line "{other}" at {time}',
   'stop the copy that your users do not work on; this clears after three backup intervals. Use `sotto restore --trial` for drills',

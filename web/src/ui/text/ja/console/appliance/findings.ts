@@ -109,6 +109,8 @@ export default {
   'it schedules no backups, and neither the appliance\'s backups nor its recovery kit have its keys': '定期バックアップが設定されておらず、アプライアンスのバックアップにもリカバリーキットにも鍵が含まれていません',
   'start that KMS with --backup-key and --backup-to, and keep a copy of its seal key': 'その KMS を --backup-key と --backup-to を付けて起動し、シール鍵のコピーを保管してください',
   'its last backup or test restore failed': '直近のバックアップまたは復元テストに失敗しました',
+  '{name}: another installation wrote a backup to this destination at {time}': '{name}：別の環境も {time} にこの保存先へバックアップを作成しました',
+  'give each installation its own directory or prefix; this clears after three backup intervals': '環境ごとに別のディレクトリまたはプレフィックスを指定してください。この表示は、バックアップ間隔の 3 倍の時間が経つと消えます',
   'backup lines': 'バックアップの系列',
   '{name}: this machine writes the line "{own}", and another copy of this installation wrote the line "{other}" at {time}': '{name}：このマシンは系列「{own}」に書き込んでいますが、別の複製環境も {time} に系列「{other}」のバックアップを作成しました',
   'stop the copy that your users do not work on; this clears after three backup intervals. Use `sotto restore --trial` for drills': 'ユーザーが使っていないほうの環境を停止してください。この表示は、バックアップ間隔の 3 倍の時間が経つと消えます。復元の訓練には `sotto restore --trial` を使用してください',
