@@ -43,12 +43,20 @@ type timedPlace struct {
 	place   Place
 	timeout time.Duration
 	busy    chan struct{} // holds an element while an operation runs
+	source  *Source       // may be nil
 }
 
 // await runs an operation and waits for its result until the timeout.
 func await[T any](ctx context.Context, p *timedPlace, step string, timeout time.Duration, operation func(context.Context) (T, error)) (none T, _ error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no response within %v: %w", timeout, context.DeadlineExceeded))
 	defer cancel()
+	if p.source.IsStalled() {
+		return none, fmt.Errorf("%s: %w", step, ErrStalled)
+	} else if p.source != nil {
+		var stop func()
+		ctx, stop = p.source.watch(ctx)
+		defer stop()
+	}
 	select {
 	case p.busy <- struct{}{}:
 	case <-ctx.Done():

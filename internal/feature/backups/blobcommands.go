@@ -42,18 +42,18 @@ func writeBlobs(ctx context.Context, target Target, output string, out io.Writer
 }
 
 // locateMirror returns the mirror next to the backups of a target.
-func (c RestoreConfig) locateMirror(target Target) (destination.Place, error) {
+func (c RestoreConfig) locateMirror(ctx context.Context, target Target) (destination.Place, error) {
 	if !c.FromDestination() {
-		return place.Folder{In: filepath.Dir(c.From), Name: mirrorName}, nil
+		return c.source.Guard(place.Folder{In: filepath.Dir(c.From), Name: mirrorName}), nil
 	}
-	if _, err := os.Stat(filepath.Join(c.From, target.Name, mirrorName)); err != nil && !isBucket(c.From) {
-		return place.Folder{In: c.From, Name: mirrorName}, nil // manual backups
+	if _, err := c.source.Stat(ctx, filepath.Join(c.From, target.Name, mirrorName)); err != nil && !isBucket(c.From) {
+		return c.openDirectory(mirrorName, "") // manual backups
 	}
 	credentials, err := c.readCredentials()
 	if err != nil {
 		return nil, err
 	}
-	return openDestination(c.From, target.Name+"/"+mirrorName, credentials)
+	return c.openDirectory(target.Name+"/"+mirrorName, credentials)
 }
 
 // restoreBlobs copies the blobs that the database of a target refers to and its file storage lacks.
@@ -62,7 +62,7 @@ func restoreBlobs(ctx context.Context, c RestoreConfig, target Target, out io.Wr
 	if target.OpenBlobs == nil {
 		return nil
 	}
-	from, err := c.locateMirror(target)
+	from, err := c.locateMirror(ctx, target)
 	var mirror blobMirror
 	if err == nil {
 		mirror, err = openMirror(target, from, "")
@@ -99,7 +99,7 @@ func (r *restorer) verifyBlobs(ctx context.Context, j *restoreJob) error {
 	defer os.RemoveAll(dir)
 	target := j.target
 	target.Store.Database, target.ownUser = filepath.Join(dir, "core.db"), false
-	from, err := r.cfg.locateMirror(target)
+	from, err := r.cfg.locateMirror(ctx, target)
 	if err := errors.Join(err, j.staged.Load(ctx, target.Store)); err != nil {
 		return err
 	}

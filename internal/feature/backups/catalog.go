@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -34,6 +33,7 @@ type catalog struct {
 	dir    string // within the destination
 	node   string // the cluster node that the directory belongs to; empty: none
 	place  destination.Place
+	source *destination.Source
 	names  []backup.Name // newest first
 	manual string        // the file SERVICE.age, if there are no scheduled backups
 }
@@ -42,11 +42,11 @@ type catalog struct {
 // wraps errNoBackup or errTooLate.
 func (r *restorer) openCatalog(ctx context.Context, service, dir string) (*catalog, error) {
 	from := r.cfg.From
-	place, err := openDestination(from, dir, r.credentials)
+	place, err := r.cfg.openDirectory(dir, r.credentials)
 	if err != nil {
 		return nil, err
 	}
-	c := &catalog{dir: dir, place: destination.WithDeadlines(place, destination.DefaultTimeout)}
+	c := &catalog{dir: dir, place: place, source: r.cfg.source}
 	if c.names, err = listNames(ctx, c.place, service); err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func (r *restorer) openCatalog(ctx context.Context, service, dir string) (*catal
 		return nil, fmt.Errorf("%w under %s/ in %s, and --line selects only scheduled backups", errNoBackup, service, from)
 	}
 	c.manual = filepath.Join(from, service+".age")
-	if _, err := os.Stat(c.manual); errors.Is(err, fs.ErrNotExist) {
+	if _, err := c.source.Stat(ctx, c.manual); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w under %s/, and no %[2]s.age, in %s", errNoBackup, service, from)
 	}
 	return c, nil
@@ -125,7 +125,7 @@ func (c *catalog) findTakeover(ctx context.Context, selected backup.Name) (time.
 // openFiles opens a backup and, if it is incremental, its full backup. The caller closes the archive.
 func (c *catalog) openFiles(ctx context.Context, name backup.Name) (a archive, err error) {
 	if c.manual != "" {
-		return openArchive(c.manual, "")
+		return openArchive(ctx, c.source, c.manual, "")
 	}
 	a.name = c.dir + "/" + name.String()
 	if a.file, err = c.place.Get(ctx, name.String()); err != nil || name.On.IsZero() {

@@ -171,10 +171,7 @@ func (r *restorer) checkManifests(ctx context.Context) error {
 	if r.window.core.IsZero() || r.set.SigningKey == nil {
 		return nil // a manual backup, one part alone, or a set of an earlier release
 	}
-	open := func(dir string) (destination.Place, error) {
-		place, err := openDestination(r.cfg.From, dir, r.credentials)
-		return destination.WithDeadlines(place, destination.DefaultTimeout), err
-	}
+	open := func(dir string) (destination.Place, error) { return r.cfg.openDirectory(dir, r.credentials) }
 	dir, err := open(manifestDir)
 	if err != nil {
 		return err

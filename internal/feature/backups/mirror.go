@@ -44,7 +44,8 @@ func (m *mirror) listCopies(ctx context.Context) (map[string]int64, error) {
 // isInterruption reports whether a read has failed for a reason that says nothing about the file.
 func isInterruption(err error) bool {
 	_, network := errors.AsType[*net.OpError](err)
-	return network || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, fs.ErrPermission)
+	return network || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, fs.ErrPermission) ||
+		errors.Is(err, destination.ErrStalled)
 }
 
 func (m *mirror) put(ctx context.Context, name string, data []byte) error {

@@ -107,7 +107,7 @@ func (r *restorer) restoreArchives(ctx context.Context, target Target, c *catalo
 	r.reportListTime(target, c, list)
 	m := newRecordingMirror(target, c.place, "", nil)
 	if c.manual != "" {
-		m.place = place.Folder{In: r.cfg.From, Name: target.Name}
+		m.place = c.source.Guard(place.Folder{In: r.cfg.From, Name: target.Name})
 	}
 	sizes, err := m.listCopies(ctx)
 	if err != nil {

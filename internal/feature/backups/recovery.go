@@ -42,12 +42,12 @@ type RecoverConfig struct {
 // "" is none.
 func (c *RestoreConfig) ReadKit(file string) (err error) {
 	if file == "" {
-		return c.probeSource()
+		return c.openSource()
 	}
 	c.kitFile = file
 	c.kit, err = recoverykit.ReadFile(file)
 	if c.From = cmp.Or(c.From, c.kit.Destination); err == nil {
-		err = c.probeSource()
+		err = c.openSource()
 	}
 	switch {
 	case err != nil:
@@ -196,6 +196,7 @@ func (c RecoverConfig) fetchConfiguration(ctx context.Context) (_ *configuration
 	if err != nil {
 		return nil, err
 	}
+	defer func() { err = r.cfg.replaceIfStalled(err) }()
 	if r.jobs, err = r.planDatabases(ctx, c.listOptionalTargets()); err != nil {
 		return nil, err
 	}

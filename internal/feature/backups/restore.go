@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"filippo.io/age"
 
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
@@ -42,13 +42,14 @@ type RestoreConfig struct {
 	kitFile        string
 	protectSealKey bool         // install it as a systemd credential
 	beforeApply    func() error // called once all parts are checked; may be nil
+
+	source        *destination.Source // set by openSource, like fromDirectory
+	fromDirectory bool
 }
 
 // FromDestination reports whether From is a directory or a bucket, as opposed to one file.
-func (c RestoreConfig) FromDestination() bool {
-	info, err := os.Stat(c.From)
-	return isBucket(c.From) || err == nil && info.IsDir()
-}
+// It is valid after ReadKit.
+func (c RestoreConfig) FromDestination() bool { return isBucket(c.From) || c.fromDirectory }
 
 // restorer is one run of Restore.
 type restorer struct {
@@ -69,7 +70,7 @@ type restorer struct {
 }
 
 func newRestorer(c RestoreConfig, out io.Writer) (r *restorer, err error) {
-	if err := c.probeSource(); err != nil {
+	if err := c.openSource(); err != nil {
 		return nil, err
 	}
 	switch {
@@ -104,7 +105,7 @@ func Restore(ctx context.Context, c RestoreConfig, targets []Target, out io.Writ
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
-	if !c.FromDestination() {
+	if c = r.cfg; !c.FromDestination() {
 		targets = targets[:1]
 	}
 	if c.FilesOnly {
@@ -119,11 +120,13 @@ func Restore(ctx context.Context, c RestoreConfig, targets []Target, out io.Writ
 			err = errors.Join(err, j.asOwner(j.close))
 		}
 	}()
-	if err := r.stageSet(ctx, targets); err != nil {
-		return err
+	if err = r.stageSet(ctx, targets); err == nil {
+		if err := r.checkManifests(ctx); err != nil {
+			r.reportDefect("cannot read the manifests: %v", err)
+		}
 	}
-	if err := r.checkManifests(ctx); err != nil {
-		r.reportDefect("cannot read the manifests: %v", err)
+	if err := c.replaceIfStalled(err); err != nil {
+		return err
 	}
 	if c.beforeApply != nil {
 		if err := c.beforeApply(); err != nil {
@@ -161,7 +164,7 @@ func (r *restorer) stageSet(ctx context.Context, targets []Target) (err error) {
 	var jobs []*restoreJob
 	switch c := r.cfg; {
 	case !c.FromDestination():
-		jobs = append(jobs, newRestoreJob(c, targets[0], func() (archive, error) { return openArchive(c.From, c.Full) }))
+		jobs = append(jobs, newRestoreJob(c, targets[0], func() (archive, error) { return openArchive(ctx, c.source, c.From, c.Full) }))
 	case c.Node == "":
 		if jobs, err = r.planDatabases(ctx, targets); err != nil {
 			return fmt.Errorf("restore: %w", err)
@@ -256,6 +259,9 @@ func (r *restorer) restoreFiles(ctx context.Context, targets []Target) (err erro
 		if t.enabled = t.enabled || slices.Contains(r.set.Parts, t.Name); t.recordings != "" && (t.enabled || r.cfg.Node != "") {
 			err = errors.Join(err, r.restoreRecordings(ctx, t))
 		}
+	}
+	if r.cfg.source.IsStalled() {
+		err = errors.Join(err, r.cfg.explainStall())
 	}
 	return err
 }

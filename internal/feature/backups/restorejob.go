@@ -17,6 +17,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/control/dbmove"
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/dirlock"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -32,9 +33,9 @@ type archive struct {
 }
 
 // openArchive opens a backup file. If full is empty, the full backup is looked up by its name.
-func openArchive(file, full string) (a archive, err error) {
+func openArchive(ctx context.Context, source *destination.Source, file, full string) (a archive, err error) {
 	a.name = file
-	if a.file, err = os.Open(file); err != nil {
+	if a.file, err = source.Open(ctx, file); err != nil {
 		return a, err
 	}
 	if name, ok := backup.ParseName(file); ok && full == "" && !name.On.IsZero() {
@@ -43,7 +44,7 @@ func openArchive(file, full string) (a archive, err error) {
 	if full == "" {
 		return a, nil
 	}
-	if a.full, err = os.Open(full); err != nil {
+	if a.full, err = source.Open(ctx, full); err != nil {
 		_ = a.file.Close()
 		return a, fmt.Errorf("an incremental backup also needs its full backup (--full FILE): %w", err)
 	}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -190,11 +189,11 @@ func (r *restorer) planFile(ctx context.Context, t Target, c *catalog, name back
 func (r *restorer) openNodeCatalogs(ctx context.Context, t Target) (catalogs []*catalog, _ error) {
 	nodes := []string{r.set.Node}
 	if r.set.Node != "" && r.cfg.Node == "" {
-		parent, err := openDestination(r.cfg.From, t.locateBackups(""), r.credentials)
+		parent, err := r.cfg.openDirectory(t.locateBackups(""), r.credentials)
 		if err != nil {
 			return nil, err
 		}
-		entries, err := destination.WithDeadlines(parent, destination.DefaultTimeout).List(ctx)
+		entries, err := parent.List(ctx)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}

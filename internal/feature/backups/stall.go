@@ -42,10 +42,45 @@ func probeDestination(to string, timeout time.Duration) error {
 	return nil
 }
 
-// probeSource fails if the source of a restore does not respond.
-func (c RestoreConfig) probeSource() error {
-	if err := probeDestination(c.From, mount.LongWait); err != nil {
-		return fmt.Errorf("%s: %w; check the share's server, or name another copy with --from", c.From, err)
+// probeOutput fails if the directory of a manual backup does not respond.
+func probeOutput(dir string) error {
+	if err := probeDestination(dir, mount.LongWait); err != nil {
+		return fmt.Errorf("backup: %s: %w; check the share's server, or write the backup elsewhere", dir, err)
 	}
 	return nil
+}
+
+// openSource prepares the guard through which a restore reads. It fails if the source does not respond.
+func (c *RestoreConfig) openSource() error {
+	if c.source, c.fromDirectory = new(destination.Source), false; isBucket(c.From) || c.From == "" {
+		return nil
+	}
+	c.source.Path = c.From
+	if probeDestination(c.From, mount.LongWait) != nil {
+		return c.explainStall()
+	}
+	info, err := c.source.Stat(context.Background(), c.From) // opening it reports other errors
+	if c.fromDirectory = err == nil && info.IsDir(); c.source.IsStalled() {
+		return c.explainStall()
+	}
+	return nil
+}
+
+func (c RestoreConfig) explainStall() error {
+	return fmt.Errorf("%s: %w; check its server and the network, or name another copy with --from", c.From, destination.ErrStalled)
+}
+
+// replaceIfStalled replaces the result of selecting and reading backups if the source has stalled meanwhile,
+// because they then look damaged or missing.
+func (c RestoreConfig) replaceIfStalled(err error) error {
+	if c.source.IsStalled() {
+		return fmt.Errorf("restore: %w\nNo data was restored", c.explainStall())
+	}
+	return err
+}
+
+// openDirectory returns a guarded subdirectory of the source.
+func (c RestoreConfig) openDirectory(dir, credentials string) (destination.Place, error) {
+	place, err := openDestination(c.From, dir, credentials)
+	return c.source.Guard(place), err
 }

@@ -3,14 +3,23 @@ package backups
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"filippo.io/age"
+
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
+	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
@@ -36,7 +45,7 @@ func TestStalledShareIsReportedAndBlocksNothing(t *testing.T) {
 		usage := c.node.MeasureDestination(t.Context(), to)
 		_, listed := c.node.ListBackups(t.Context(), to, "core")
 		list := adminops.BackupStatusList{Backups: []adminops.BackupStatus{{Error: usage.Error}, {}}}
-		for i, err := range []error{listed, dropStalled(&list), Restore(t.Context(), RestoreConfig{From: to}, nil, nil)} {
+		for i, err := range []error{listed, dropStalled(&list), Restore(t.Context(), RestoreConfig{From: to}, nil, nil), probeOutput(to)} {
 			if !errors.Is(err, destination.ErrStalled) {
 				t.Errorf("operation %d: %v", i, err)
 			}
@@ -45,4 +54,30 @@ func TestStalledShareIsReportedAndBlocksNothing(t *testing.T) {
 			t.Errorf("a request waits for %+v", list.Backups)
 		}
 	})
+}
+
+// A named pipe without data stands for a file on a share that stops responding during the restore.
+func TestRestoreStopsWhenTheShareStalls(t *testing.T) {
+	for _, name := range []string{"core/core-20260301T000000Z-full.age", "core.age", "file"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir, keyFile := t.TempDir(), filepath.Join(t.TempDir(), "key")
+			from, pipe := dir, filepath.Join(dir, name)
+			if name == "file" {
+				from = pipe
+			}
+			must.Succeed(t, os.Mkdir(dir+"/core", 0o700), syscall.Mkfifo(pipe, 0o600),
+				os.WriteFile(keyFile, []byte(must.Get(age.GenerateX25519Identity())(t).String()), 0o600))
+			done := make(chan error)
+			go func() {
+				core := Target{Name: "core", Dir: t.TempDir(), Store: store.Config{Domains: []*store.Domain{sharedstate.Domain}}}
+				done <- Restore(must.Context(t), RestoreConfig{Secret: Secret{KeyFile: keyFile}, From: from, Verify: true}, []Target{core}, io.Discard)
+			}()
+			defer must.Get(os.OpenFile(pipe, os.O_WRONLY, 0))(t).Close() // opens once the restore reads
+			_ = mount.Await(from, 0, func() error { <-t.Context().Done(); return nil })
+			if err := <-done; !errors.Is(err, destination.ErrStalled) || !strings.Contains(err.Error(), "--from") || strings.Contains(err.Error(), "--at") {
+				t.Error(err)
+			}
+		})
+	}
 }

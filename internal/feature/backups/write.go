@@ -33,6 +33,9 @@ func Write(ctx context.Context, c WriteConfig, target Target, out io.Writer) err
 	if err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
+	if err := probeOutput(filepath.Dir(c.Output)); err != nil {
+		return err
+	}
 	target.alone = true
 	if seed, err := readSigningSeed(filepath.Dir(target.Dir)); err == nil && target.signingKey == nil { // the file can then replace a part of a set
 		target.signingKey = seed.deriveKey(target.Name)
@@ -54,6 +57,9 @@ func (n Node) WriteSet(ctx context.Context, secret Secret, dir string, out io.Wr
 	}
 	if err != nil {
 		return fmt.Errorf("backup: %w", err)
+	}
+	if err := probeOutput(dir); err != nil {
+		return err
 	}
 	sealed, omitted, err := encryptConfiguration(n.ConfigFile, recipients)
 	if err == nil {

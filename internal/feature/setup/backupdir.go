@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -8,12 +9,25 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 // backupUser is the user of the appliance's unit, which writes all backups.
 const backupUser = "sotto"
+
+// awaitShare runs a brief operation on a destination, and abandons it if the file system hangs.
+func awaitShare(dir string, operation func() error) error {
+	err := mount.Probe(dir, mount.LongWait) // an automount does not use up the operation's time
+	if err == nil {
+		err = mount.Await(dir, mount.LongWait, operation)
+	}
+	if errors.Is(err, mount.ErrNoResponse) {
+		return fmt.Errorf("%s: %w; check the share's server and the network, or choose another --backup-to", dir, destination.ErrStalled)
+	}
+	return err
+}
 
 // checkBackupDir fails if a destination is not mounted, or if the appliance could not write to it.
 func (p *plan) checkBackupDir(dir string) error {

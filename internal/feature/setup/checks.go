@@ -14,9 +14,9 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/control/hostsetup"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -49,33 +49,40 @@ func (p *plan) checkPaths() (err error) {
 		refuse("%s is not empty, and Sotto would become the owner of its contents; choose a new directory with --data", p.dataDir)
 	}
 	for _, dir := range p.listBackupDirs() {
-		if stalled := mount.Probe(dir, mount.LongWait); stalled != nil {
-			return errors.Join(err, stalled)
-		}
-		found, _ := fs.Glob(os.DirFS(dir), "core/*.age") // the pattern is valid
-		switch {
-		case len(found) > 0 && dir != p.state.Answers.BackupTo && (p.BackupTo != "" || p.state.loaded == nil):
-			refuse("%s %w", dir, errForeignBackups)
-		case isWithin(dir, p.dataDir) || isWithin(dir, datadir.SeparatedRoot(p.dataDir)):
-			refuse("%s is in the data directory; choose another --backup-to", dir)
-		case dir != defaultBackupDir && filepath.Dir(dir) != filepath.Dir(p.dataDir) && !exists(filepath.Dir(dir)):
-			refuse("%s does not exist; mount it, or choose another --backup-to", filepath.Dir(dir))
-		default:
-			err = errors.Join(err, p.checkBackupDir(dir))
-		}
+		err = errors.Join(err, awaitShare(dir, func() error { return errors.Join(p.checkDestinationDir(dir), p.checkUnitAccess(dir)) }))
 	}
+	err = errors.Join(err, p.checkUnitAccess(p.dataDir))
 	for _, dir := range append(p.listBackupDirs(), p.dataDir) {
-		if p.managed {
-			err = errors.Join(err, cmp.Or(systemd.CheckDirectory(dir), p.checkTraversable(dir)))
-		}
 		if isWithin(p.KitFile, dir) {
 			refuse("the recovery kit must not be in %s, which it decrypts", dir)
 		}
 	}
-	if p.KitFile != "" && (exists(p.KitFile) || !exists(filepath.Dir(p.KitFile))) {
+	if p.KitFile != "" && !errors.Is(err, destination.ErrStalled) && (exists(p.KitFile) || !exists(filepath.Dir(p.KitFile))) {
 		refuse("--kit-file %s: want a new file in an existing directory", p.KitFile)
 	}
 	return err
+}
+
+// checkDestinationDir refuses a directory that is no place for this installation's backups.
+func (p *plan) checkDestinationDir(dir string) error {
+	found, _ := fs.Glob(os.DirFS(dir), "core/*.age") // the pattern is valid
+	switch {
+	case len(found) > 0 && dir != p.state.Answers.BackupTo && (p.BackupTo != "" || p.state.loaded == nil):
+		return fmt.Errorf("%s %w", dir, errForeignBackups)
+	case isWithin(dir, p.dataDir) || isWithin(dir, datadir.SeparatedRoot(p.dataDir)):
+		return fmt.Errorf("%s is in the data directory; choose another --backup-to", dir)
+	case dir != defaultBackupDir && filepath.Dir(dir) != filepath.Dir(p.dataDir) && !exists(filepath.Dir(dir)):
+		return fmt.Errorf("%s does not exist; mount it, or choose another --backup-to", filepath.Dir(dir))
+	}
+	return p.checkBackupDir(dir)
+}
+
+// checkUnitAccess fails if the systemd units could not use a directory.
+func (p *plan) checkUnitAccess(dir string) error {
+	if !p.managed {
+		return nil
+	}
+	return cmp.Or(systemd.CheckDirectory(dir), p.checkTraversable(dir))
 }
 
 // checkBuckets refuses a bucket with backups that no earlier run has made. One that cannot be read is only

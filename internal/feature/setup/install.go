@@ -77,7 +77,7 @@ func (in installer) writeConfig(context.Context) error {
 		return err
 	}
 	for _, dir := range p.listBackupDirs() {
-		if err := p.createBackupDir(dir); err != nil {
+		if err := awaitShare(dir, func() error { return p.createBackupDir(dir) }); err != nil {
 			return err
 		}
 	}
