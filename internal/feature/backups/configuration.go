@@ -46,6 +46,8 @@ type configuration struct {
 	Omitted     []string             `json:"omitted"` // files that the installation also depends on
 	// SealedFiles are further Files, whose content is encrypted under the seal key.
 	SealedFiles map[string]savedFile `json:"sealedFiles,omitempty"`
+
+	ofCluster bool // set by a restore: some settings are those of one node
 }
 
 // savedFile names its owners, because user IDs differ between machines.
@@ -226,10 +228,8 @@ func (c *configuration) install(file string, force bool, out io.Writer) error {
 	for name, saved := range c.Files {
 		files[filepath.Join(dir, name)] = saved
 	}
-	if c.Environment != nil && file == systemd.ConfigFile {
-		files[environmentFile] = *c.Environment
-	} else if c.Environment != nil {
-		files[filepath.Join(dir, "environment")] = *c.Environment
+	if c.Environment != nil {
+		files[locateEnvironment(file)] = *c.Environment
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if err := files[name].install(name, force, out); err != nil {
@@ -240,6 +240,14 @@ func (c *configuration) install(file string, force bool, out io.Writer) error {
 		fmt.Fprintf(out, "note: the configuration refers to its files in %q\n", original)
 	}
 	return nil
+}
+
+// locateEnvironment returns where a restore puts the environment file of a configuration.
+func locateEnvironment(configFile string) string {
+	if configFile == systemd.ConfigFile {
+		return environmentFile
+	}
+	return filepath.Join(filepath.Dir(configFile), "environment")
 }
 
 // install keeps a different file that is in place, under another name if force is set.

@@ -185,7 +185,13 @@ func (c RecoverConfig) installConfiguration(ctx context.Context, out io.Writer) 
 	case c.ConfigFile == "":
 		return nil, fmt.Errorf("name the file for the configuration with --config; it was %q", saved.Path)
 	}
-	return saved.Omitted, saved.install(filepath.Clean(c.ConfigFile), c.Force, out)
+	file := filepath.Clean(c.ConfigFile)
+	if saved.ofCluster {
+		if err := saved.adaptToMachine(readMachineSettings(file), out); err != nil {
+			return nil, err
+		}
+	}
+	return saved.Omitted, saved.install(file, c.Force, out)
 }
 
 // fetchConfiguration returns the configuration of the selected set, or nil. If there is a seal key, it
@@ -209,6 +215,7 @@ func (c RecoverConfig) fetchConfiguration(ctx context.Context) (_ *configuration
 			saved, err = readConfiguration(carrier.staged, r.identities)
 		}
 		if saved != nil {
+			saved.ofCluster = carrier.inventory.isOfCluster()
 			saved.openPassfiles(carrier.sealKey)
 		}
 		if err = errors.Join(err, carrier.close()); err != nil || saved != nil || c.hasSealKey() {
@@ -234,6 +241,9 @@ func ExtractConfiguration(ctx context.Context, c RecoverConfig, dir string, out 
 		return fmt.Errorf("restore: %w", err)
 	}
 	printOmitted(saved.Omitted, out)
+	if saved.ofCluster {
+		fmt.Fprintln(out, foreignAddressesNote)
+	}
 	return saved.install(filepath.Join(dir, "sotto.toml"), false, out)
 }
 
@@ -244,8 +254,7 @@ func (c RecoverConfig) adoptNodeName(node Node, out io.Writer) error {
 	if name == "" {
 		return nil
 	}
-	fmt.Fprintf(out, "note: this machine is node %s. The configuration may be another node's: check its addresses, such as media.public_addresses. "+
-		"Run `sotto ctl node remove NAME` for each lost node before its replacement joins\n", name)
+	fmt.Fprintf(out, "note: this machine is node %s. Run `sotto ctl node remove NAME` for each lost node before its replacement joins\n", name)
 	if configured == "" || configured == name {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/lab"
 	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -73,6 +74,17 @@ func checkClusterRestore(t *testing.T, sharedSIP bool) {
 	runOn(other, "restore", "--force", "--from", to, "--key-file", kit, "--seal-key", kit)
 	if readDataFile(t, other, "cluster/node.pem") != certificate || !sharedSIP && readKeys(other) != keys[other] {
 		t.Error("a surviving member has become the node that wrote the backup")
+	}
+	for _, n := range cluster.Nodes { // one of them has backed up the configuration
+		readAddress := func() any {
+			return must.Get(tomledit.Parse(must.Get(os.ReadFile(n.ConfigFile))(t)))(t).Get("cluster.advertise")
+		}
+		emptyDatabases()
+		own, file := readAddress(), must.Get(os.ReadFile(n.ConfigFile))(t)
+		if runOn(n, "restore", "--force", "--kit", kit); readAddress() != own {
+			t.Errorf("%s has got the address %v", n.Name, readAddress())
+		}
+		must.Succeed(t, os.WriteFile(n.ConfigFile, file, 0o600)) // the nodes also differ in their ports
 	}
 	emptyDatabases()
 	must.Succeed(t, os.RemoveAll(n1.DataDir), os.RemoveAll(n2.DataDir))

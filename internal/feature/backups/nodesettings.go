@@ -1,0 +1,93 @@
+package backups
+
+import (
+	"fmt"
+	"io"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
+	"github.com/sotto-edge/sotto/internal/format/tomledit"
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
+)
+
+const foreignAddressesNote = "note: the configuration is that of one node of a cluster: check its addresses, such as cluster.advertise and media.public_addresses"
+
+// isOfCluster reports whether a member of a cluster has made the appliance's or the KMS's backup.
+func (inv inventory) isOfCluster() bool {
+	return inv.Node != "" || inv.Trust != nil && inv.Trust.Shared && slices.ContainsFunc(inv.Trust.Signers, func(s signer) bool { return s.Node != "" })
+}
+
+// machineSettings is what a machine has before a restore.
+type machineSettings struct {
+	document    *tomledit.Document // nil: it has no usable configuration
+	environment string
+	addresses   []netip.Prefix
+}
+
+func readMachineSettings(configFile string) (m machineSettings) {
+	if text, err := os.ReadFile(configFile); err == nil && !systemd.IsPlaceholder(text) {
+		if document, err := tomledit.Parse(text); err == nil {
+			m.document = document
+		}
+	}
+	environment, _ := os.ReadFile(locateEnvironment(configFile)) // it is optional
+	m.environment = string(environment)
+	m.addresses, _ = hostaddr.ListUsable() // without them, no address counts as this machine's
+	return m
+}
+
+// adaptToMachine takes the settings of the node that backed up a cluster's configuration out of it.
+func (c *configuration) adaptToMachine(m machineSettings, out io.Writer) error {
+	saved, err := tomledit.Parse(c.Document.Content)
+	var removed, unbindable []string
+	switch {
+	case err != nil: // Sotto reads files that it cannot edit
+		fmt.Fprintln(out, foreignAddressesNote)
+		return nil
+	case m.document != nil:
+		err = provision.KeepOwnSettings(saved, m.document)
+	case provision.HasClusterAddress(saved, m.addresses):
+		return nil // it is that node's machine
+	default:
+		removed, unbindable, err = provision.RemoveNodeSettings(saved, m.addresses)
+	}
+	if err != nil {
+		return fmt.Errorf("adapt the configuration to this machine: %w", err)
+	}
+	c.Document.Content = saved.Bytes()
+	if c.Environment != nil {
+		shared, foreign := splitNodeVariables(string(c.Environment.Content))
+		if _, own := splitNodeVariables(m.environment); !slices.Equal(foreign, own) {
+			c.Environment.Content = []byte(strings.Join(append(shared, own...), "\n") + "\n")
+			if m.document == nil {
+				removed = append(removed, foreign...)
+			}
+		}
+	}
+	for _, setting := range removed {
+		fmt.Fprintf(out, "warning: leaving out %q, which describes the machine that made the backup; set this machine's value if it needs one\n", setting)
+	}
+	for _, setting := range unbindable {
+		fmt.Fprintf(out, "warning: %q is not an address of this machine; correct it, or Sotto cannot listen there\n", setting)
+	}
+	return nil
+}
+
+// splitNodeVariables separates the lines of an environment file that describe one node from the others.
+func splitNodeVariables(text string) (shared, node []string) {
+	for line := range strings.Lines(text) {
+		line = strings.TrimSuffix(line, "\n")
+		variable, _, _ := strings.Cut(line, "=")
+		name, ok := strings.CutPrefix(strings.TrimSpace(variable), "SOTTO_")
+		if ok && provision.IsNodeKey(strings.Replace(strings.ToLower(name), "_", ".", 1)) {
+			node = append(node, line)
+		} else {
+			shared = append(shared, line)
+		}
+	}
+	return shared, node
+}
