@@ -2,6 +2,7 @@ package turn
 
 import (
 	"net/netip"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -70,30 +71,33 @@ func TestMoveOffloadsOnlyTheNewAddress(t *testing.T) {
 // countingOffloader counts how often its flows' counters are read.
 type countingOffloader struct {
 	flowSet
-	reads *int
+	reads, removals *atomic.Int32
 }
 
 func (o countingOffloader) Count(Flow) (up, down Counters, ok bool) {
-	*o.reads++
+	o.reads.Add(1)
 	return up, down, true
+}
+
+func (o countingOffloader) Remove(f Flow) {
+	o.removals.Add(1)
+	o.flowSet.Remove(f)
 }
 
 func TestIdleFlowIsLeftAloneUntilItsDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		offloader := countingOffloader{flowSet{flows: map[Flow]bool{}}, new(int)}
+		offloader := countingOffloader{flowSet{flows: map[Flow]bool{}}, new(atomic.Int32), new(atomic.Int32)}
 		s, _, _ := bindTestChannel(offloader)
 		go s.flows.run()
 		defer s.flows.close()
 		s.flows.reviewAll()
-		countFlows := func() int {
-			synctest.Wait()
-			return len(offloader.flows)
-		}
 		time.Sleep(channelLife - time.Second)
-		if most := int(channelLife / reconcileInterval); countFlows() != 1 || *offloader.reads > most {
-			t.Errorf("%d flows after %d reads, want 1 after at most %d", countFlows(), *offloader.reads, most)
+		synctest.Wait()
+		if most := int32(channelLife / reconcileInterval); offloader.removals.Load() != 0 || offloader.reads.Load() > most {
+			t.Errorf("%d removals after %d reads, want none after at most %d", offloader.removals.Load(), offloader.reads.Load(), most)
 		}
-		if time.Sleep(time.Second - time.Millisecond); countFlows() != 0 {
+		time.Sleep(time.Second - time.Millisecond)
+		if synctest.Wait(); offloader.removals.Load() != 1 || len(offloader.flows) != 0 {
 			t.Error("the flow outlives its channel")
 		}
 	})
