@@ -21,10 +21,10 @@ import (
 const (
 	// playoutDelay covers the transcoders' latency, so that audio and video leave in sync and evenly.
 	playoutDelay = 400 * time.Millisecond
-	// maxLead is how far an encoder's timestamps may jump ahead.
+	// maxLead is how far a frame may be ahead of real time.
 	maxLead = 10 * time.Second
-	// maxStepBack is how far they may go back before they count as restarted.
-	maxStepBack = time.Second
+	// maxStep is how far timestamps may go back, or skip ahead, before they count as restarted.
+	maxStep = time.Second
 	// maxBacklog is the number of bytes of a track that wait for the admission.
 	maxBacklog = 4 << 20
 
@@ -114,6 +114,7 @@ type flvTrack struct {
 
 	// An encoder's timestamps may restart. offset keeps them continuous, and last is the latest with it.
 	offset, last time.Duration
+	arrived      time.Time // of last
 
 	// A new sequence header needs a new transcoder, whose frames follow those of the previous one.
 	replaced      *atomic.Bool
@@ -123,18 +124,24 @@ type flvTrack struct {
 
 // rebaseTag reports whether the track's timestamps have restarted. It then takes the other track's offset if
 // that has just restarted too, which keeps them in sync.
-func (t *flvTrack) rebaseTag(tag *flvTag, other *flvTrack) (restarted bool) {
+func (t *flvTrack) rebaseTag(tag *flvTag, other *flvTrack, now time.Time) (restarted bool) {
 	if tag.isConfig { // many encoders give it the time 0
 		tag.dts, tag.pts = t.last, t.last
 		return false
 	}
-	if restarted = tag.dts+t.offset < t.last-maxStepBack; restarted {
-		if t.offset = t.last + time.Millisecond - tag.dts; (other.offset - t.offset).Abs() < maxStepBack {
+	if t.arrived.IsZero() {
+		t.offset, t.arrived = other.offset, now
+		t.last = tag.dts + t.offset
+	}
+	// A track may pause, so a step ahead counts only beyond real time and the other track.
+	at, resumed := tag.dts+t.offset, max(t.last+now.Sub(t.arrived), other.last)
+	if restarted = at < t.last-maxStep || at > resumed+maxStep; restarted {
+		if t.offset = resumed + time.Millisecond - tag.dts; (other.offset - t.offset).Abs() < maxStep {
 			t.offset = other.offset
 		}
 	}
 	tag.dts, tag.pts = tag.dts+t.offset, tag.pts+t.offset
-	t.last = tag.dts
+	t.last, t.arrived = tag.dts, now
 	return restarted
 }
 
@@ -161,7 +168,7 @@ func (d *flvDemuxer) write(m message.Message) error {
 		return err
 	}
 	t := &d.tracks[tag.kind-audioTag]
-	if t.rebaseTag(&tag, &d.tracks[videoTag-tag.kind]) {
+	if t.rebaseTag(&tag, &d.tracks[videoTag-tag.kind], time.Now()) {
 		d.encoder.cfg.Log.Info("the encoder's timestamps restarted", slog.String("room", d.encoder.Ticket.Room))
 	}
 	if tag.kind == videoTag && tag.isConfig && t.transcoder != nil && !bytes.Equal(tag.body, t.config.body) {
@@ -228,7 +235,7 @@ func playFrames(e *encoder, out *track, transcoder *compose.Transcoder, origin t
 		case failure != nil:
 			return failure
 		case lead > maxLead:
-			return errors.New("the encoder's timestamps jump ahead")
+			return errors.New("the encoder sends faster than real time")
 		case !run.Sleep(e.ctx, lead):
 			return e.ctx.Err()
 		}
