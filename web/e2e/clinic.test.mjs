@@ -66,7 +66,8 @@ test('two visits in a row, of which the first is recorded', options, async () =>
   const output = await project.start('as the doctor', 'sh', '-c', 'cd clinic && exec "$0" server.mjs', process.execPath)
   doctor = await open('Doctor', /http\S+/.exec(output)[0])
   await awaitText(doctor, /Security code: \d/)
-  const [mio, ken] = [await schedule('Mio'), await schedule('Ken')]
+  let mio = await schedule('Mio')
+  const ken = await schedule('Ken')
   await press('Mio', 'Admit')
   await awaitVideo(mio, 'Doctor')
   await mio.page.reload() // she is not sent back to the waiting room
@@ -83,6 +84,12 @@ test('two visits in a row, of which the first is recorded', options, async () =>
   const playedFor = () => mio.page.locator('figure', { hasText: 'Doctor' }).locator('video').evaluate((video) => video.currentTime)
   const from = await playedFor()
   await until('four seconds are recorded', async () => await playedFor() > from + 4)
+  assert.ok(await findVisit('Ken').getByRole('button', { name: 'Admit' }).isDisabled())
+  const firstDevice = mio
+  mio = await open('Mio', mio.page.url())
+  await press('Mio', 'Admit')
+  await awaitText(firstDevice, 'This link was opened somewhere else.')
+  await awaitText(mio, 'This visit is being recorded')
   await press('Mio', 'End')
   await awaitText(mio, 'The visit is over.')
   await mio.page.reload()
@@ -98,4 +105,10 @@ test('two visits in a row, of which the first is recorded', options, async () =>
   const file = await download.path()
   const amplitudes = Object.fromEntries(Object.entries(tones).map(([name, tone]) => [name, measureAmplitude(file, tone)]))
   assert.ok(amplitudes.Doctor > 0.02 && amplitudes.Mio > 0.02 && amplitudes.Ken < 0.01, JSON.stringify(amplitudes))
+
+  await press('Ken', 'Record')
+  await awaitText(ken, 'This visit is being recorded')
+  await server.kill()
+  await server.start()
+  await awaitText(doctor, /The recording has ended \((interrupted|failed)\)/)
 })

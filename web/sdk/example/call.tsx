@@ -6,12 +6,14 @@ import { useEffect, useReducer, useRef, useState } from 'react'
 export function useMeeting(server: string, name: string, token: () => Promise<string>) {
   const [meeting, setMeeting] = useState<Meeting>()
   const [notice, setNotice] = useState('')
+  const [warning, setWarning] = useState('')
   const [, render] = useReducer((count) => count + 1, 0)
 
   useEffect(() => {
     const saved = `rejoin ${location.hash}`
     const next = new Meeting({ server, token, name, microphone: true, camera: true, encryption: 'required', rejoinToken: sessionStorage.getItem(saved) ?? '' })
     next.on('change', render)
+    next.on('recordingEnded', ({ reason }) => setWarning(reason === 'stopped' ? '' : `The recording has ended (${reason}).`))
     next.on('lobby', (state) => setNotice(state ? 'Please wait to be admitted.' : ''))
     next.on('keyHolder', ({ name }) => setNotice(`${name} can see and hear this meeting.`))
     next.on('encryptionAlarm', ({ kind }) => setNotice(`Security alarm: ${kind}`))
@@ -20,12 +22,12 @@ export function useMeeting(server: string, name: string, token: () => Promise<st
       setMeeting(undefined)
       setNotice(over === 'replaced' ? 'This link was opened somewhere else.' : 'The visit is over.')
     })
-    next.join().then(() => sessionStorage.setItem(saved, next.rejoinToken), (error) => error.code === 'interrupted' || setNotice(error.message))
+    next.join().then(() => sessionStorage.setItem(saved, next.rejoinToken), (error) => error.code === 'interrupted' || setNotice(error.code === 'turned_away' ? 'The visit is over.' : error.message))
     setMeeting(next)
     return () => next.leave()
   }, [server, name, token])
 
-  return { meeting, notice, setNotice }
+  return { meeting, notice, setNotice, warning: meeting?.isRecorded ? '' : warning }
 }
 
 export function Call({ meeting, onError }: { meeting: Meeting; onError: (message: string) => void }) {

@@ -17,11 +17,12 @@ async function post(action: string, fields: object = {}): Promise<Response> {
 const fetchToken = async (): Promise<string> => (await post('token')).json()
 
 function Clinic({ user }: { user: User }) {
-  const { meeting, notice, setNotice } = useMeeting(user.server, user.name, fetchToken)
+  const { meeting, notice, setNotice, warning } = useMeeting(user.server, user.name, fetchToken)
   return (
     <main>
       <h1>Clinic</h1>
       <p role="status">{notice}</p>
+      {user.isDoctor && <p role="alert">{warning}</p>}
       {meeting?.me && <Call meeting={meeting} onError={setNotice} />}
       {meeting && user.isDoctor && <Visits meeting={meeting} onError={setNotice} />}
     </main>
@@ -30,6 +31,7 @@ function Clinic({ user }: { user: User }) {
 
 function Visits({ meeting, onError }: { meeting: Meeting; onError: (message: string) => void }) {
   const [visits, setVisits] = useState<Visit[]>([])
+  const recorded = visits.find(({ isOver, videos }) => !isOver && videos.includes('recording'))?.id
   const run = (work: () => Promise<unknown>) => void work().catch((error: Error) => onError(error.message))
 
   useEffect(() => {
@@ -56,11 +58,13 @@ function Visits({ meeting, onError }: { meeting: Meeting; onError: (message: str
         {visits.map(({ id, name, link, isOver, isWaiting, videos }) => {
           const knock = meeting.knocks.find(({ subject }) => subject === id)?.knock
           const isPresent = meeting.people.some(({ subject }) => subject === id)
+          // A patient may return, also on another device, but never joins the visit or the recording of another.
+          const isTaken = meeting.people.some(({ subject }) => subject !== id && visits.some((other) => other.id === subject)) || (meeting.isRecorded && recorded !== id)
           return (
             <li key={id}>
               {name}{isWaiting && ' is waiting'}
               {!isOver && <a href={link} target="_blank">Link to mail</a>}
-              {knock && <button disabled={meeting.people.length > 1 || meeting.isRecorded} onClick={() => run(() => meeting.ask('admit', { knocks: [knock] }))}>Admit</button>}
+              {knock && <button disabled={isTaken} onClick={() => run(() => meeting.ask('admit', { knocks: [knock] }))}>Admit</button>}
               {isPresent && !meeting.isRecorded && <button onClick={() => run(() => record(id))}>Record</button>}
               {!isOver && <button onClick={() => run(() => end(id))}>End</button>}
               {videos.map((state, i) => state && <button key={i} disabled={state !== 'ready'} onClick={() => run(() => download(id, i))}>Video: {state}</button>)}

@@ -233,7 +233,10 @@ export class Application {
     const { path, fileKey } = parseRecordingKey(key);
     const response = await this.#send(`${path}/video`, {});
     if (!response.ok) await readReply(response);
-    return decryptVideo(await response.blob(), fileKey).catch(() => {
+    const encrypted = await response.blob().catch(() => {
+      throw new ServerError('unavailable', 'the download was interrupted');
+    });
+    return decryptVideo(encrypted, fileKey).catch(() => {
       throw new ServerError('damaged', 'the video is damaged, or the key is wrong');
     });
   }

@@ -118,6 +118,11 @@ export type Events = {
    */
   keyHolder: KeyHolder;
   /**
+   * The recording has ended: by a host (`stopped`), for lack of space (`full`), with an error (`failed`), or while
+   * the connection was lost (`interrupted`). It never resumes: tell the host, or start another with a new key.
+   */
+  recordingEnded: { readonly reason: 'stopped' | 'full' | 'failed' | 'interrupted' };
+  /**
    * With `askConsent`: the reasons for which nothing is sent have changed. Ask the user and pass
    * them to `agree`. The list is empty when sending resumes.
    */
@@ -203,7 +208,7 @@ export class Meeting {
       selectTracks: (state) => this.tracks.listSubscribed(state),
       wantsAllTracks: () => this.tracks.wantsAll(),
       ...(data && { data, observeEpochs: () => this.channels.startSession() }),
-    }, untold);
+    }, { ...untold, recordingOver: (reason) => this.emit('recordingEnded', { reason: reason || 'stopped' }) });
     this.tracks = new Tracks({ store: this.store, room: this.stay, media: this.media, publishing: this.publishing, playback: this.sinks, autoSubscribe });
     this.captions = new Captions({ store: this.store, room: this.stay, publishing: this.publishing });
     this.recorder = new Recording(this.store, this.stay);

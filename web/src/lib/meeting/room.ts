@@ -45,7 +45,8 @@ export interface RoomHooks {
   mutedByHost(source: OwnSource): void;
   wrote(name: string, text: string): void;
   back(): void;
-  recordingOver(ended: RecordingEnd | '', starterRemoved: boolean): void;
+  /** `interrupted`: it was found stopped after a rejoin, as after a restart of the server. */
+  recordingOver(ended: RecordingEnd | 'interrupted' | '', starterRemoved: boolean): void;
   raised(name: string): void;
   role(role: Role): void;
   linksReset?(): void;
@@ -469,6 +470,8 @@ export class Room {
     this.stopReporting = reportWithholding(this.store, (type, fields) => signaling.request(type, fields));
     for (const room of [this.store.get().room, reply.room]) this.entry.keep(room, reply.pass); // as the link spells it, and as it is
     this.lastPass = reply.pass;
+    const before = this.store.get();
+    if (before.screen === 'meeting' && before.recording.active && !reply.recording?.active) this.hooks.recordingOver('interrupted', false);
     this.store.dispatch({ type: 'joined', reply });
     if (this.encryption && offered) this.encryption.start(offered);
     else this.store.dispatch({ type: 'encryption', update: withoutEncryption(offered) });

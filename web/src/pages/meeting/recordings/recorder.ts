@@ -15,10 +15,11 @@ import { trace } from '../../../lib/trace';
 import { hasViewerLink } from '../viewerlink';
 import type { RecorderAbsence, RecordingEnd } from '../../../lib/wire';
 
-const endedNotice: Record<RecordingEnd, Key> = {
+const endedNotice: Record<RecordingEnd | 'interrupted', Key> = {
   stopped: 'notice.recording.stopped',
   full: 'notice.recording.full',
   failed: 'notice.recording.failed',
+  interrupted: 'notice.recording.interrupted',
 };
 
 const retryKeyMs = 3000;
@@ -59,7 +60,7 @@ export class Recorder {
   }
 
   /** Tells the user that a recording has ended. */
-  noteEnded(ended: RecordingEnd | '', starterRemoved = false): void {
+  noteEnded(ended: RecordingEnd | 'interrupted' | '', starterRemoved = false): void {
     let key = endedNotice[ended || 'stopped'];
     if (starterRemoved) key = 'recorder.starterRemoved';
     else if (this.own && ended === 'failed') key = 'recorder.failed';

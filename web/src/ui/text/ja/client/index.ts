@@ -450,6 +450,7 @@ export default {
   'notice.recording.saved': '録画を停止しました。［その他］の［録画一覧］からダウンロードできます。',
   'notice.recording.full': 'サーバーの空き容量が不足しているため、録画を停止しました。',
   'notice.recording.failed': 'サーバーに保存できないため、録画を停止しました。',
+  'notice.recording.interrupted': '接続が切れている間に録画が停止しました。',
 
   'recordings.title': '録画一覧',
 
