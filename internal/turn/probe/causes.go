@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"syscall"
 )
@@ -53,7 +54,11 @@ func explainError(t Target, err error) string {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return "the certificate is self-signed, lacks its intermediate certificates, or has an unknown issuer, so browsers reject it"
 	case errors.As(err, &mismatch):
-		return fmt.Sprintf("the certificate is for %.64q, not for %s", mismatch.Certificate.DNSNames, t.Host)
+		names := slices.Clone(mismatch.Certificate.DNSNames)
+		for _, address := range mismatch.Certificate.IPAddresses {
+			names = append(names, address.String())
+		}
+		return fmt.Sprintf("the certificate is for %.64q, not for %s", names, t.Host)
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return "the certificate has expired or is not yet valid: " + invalid.Detail
 	case errors.As(err, new(tls.RecordHeaderError)):

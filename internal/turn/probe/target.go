@@ -73,6 +73,9 @@ func ParseTargets(text string) ([]Target, error) {
 	if implied {
 		transports = append(transports, TLS, DTLS)
 	}
+	if !isURL && port == securePort {
+		transports = []Transport{TLS, DTLS}
+	}
 	var targets []Target
 	for _, transport := range transports {
 		t := Target{Host: host, Port: uint16(port), Transport: transport, Implied: implied}
