@@ -174,3 +174,24 @@ func TestScheduleLimits(t *testing.T) {
 		}
 	})
 }
+
+func TestSeriesRunsIntoItsSecondYear(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		s, ada := openSchedule(t, e.Fresh(t)), signIn(t, "ada")
+		for _, until := range []string{time.Now().AddDate(0, 6, 0).Format(time.DateOnly), ""} {
+			q := requestInDays(-51*7 + 2)
+			q.Repeat, q.RepeatUntil = wire.RepeatWeekly, until
+			m, err := s.Create(ada, Caller{Loopback: true}, q)
+			if err != nil || time.Until(time.UnixMilli(m.At)) < 0 || time.Until(time.UnixMilli(m.At)) > 4*24*time.Hour {
+				t.Fatalf("until %q: %+v, %v", until, m, err)
+			}
+			if expires := readClaims(s.svc.cfg.Auth, m.HostToken, token.Host).Expires; time.Until(expires) > Farthest {
+				t.Errorf("until %q: the host token lasts until %v", until, expires)
+			}
+			calendar, err := s.Calendar(ada, m.Room, "https://meet.example.org")
+			if isEndless := strings.Contains(string(calendar), "RRULE:FREQ=WEEKLY\r\n"); err != nil || isEndless != (until == "") || len(calendar) > 8000 {
+				t.Errorf("until %q: %v\n%s", until, err, calendar)
+			}
+		}
+	})
+}

@@ -45,6 +45,9 @@ func (h *housekeeping) run(ctx context.Context) error {
 		Name: "identity_housekeeping", Interval: housekeepingInterval, Do: h.runOnce,
 		OnError: func(err error) { h.core.Log.Warn("identity: housekeeping failed", "err", err) },
 	}
+	if h.auditRetention > 0 {
+		job.FirstDelay = time.Second
+	}
 	return job.Run(ctx)
 }
 

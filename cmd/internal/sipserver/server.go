@@ -68,6 +68,7 @@ type process struct {
 	server      phonelink.Config
 	certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
 
+	host    *service.Process
 	group   *run.Group
 	monitor *monitor
 	gateway atomic.Pointer[gateway.Gateway] // nil while starting
@@ -132,7 +133,7 @@ func runProcess(ctx context.Context, cfg Config, serve func(context.Context, *pr
 	}
 	options := service.Config{Dir: cfg.Dir, ReadySocket: filepath.Join(cfg.Dir, datadir.SIPOpsSocket), Stderr: cfg.Stderr, Log: cfg.Log}
 	return service.Run(ctx, options, func(ctx context.Context, s *service.Process) error {
-		p := &process{Config: cfg, group: s.Group, monitor: newMonitor(cfg.Version)}
+		p := &process{Config: cfg, host: s, group: s.Group, monitor: newMonitor(cfg.Version)}
 		p.Log = s.Log
 		if err := s.ServeStatus(p.monitor.checkReady, p.monitor.withConnectorStatus()); err != nil {
 			return err
@@ -217,7 +218,7 @@ func (p *process) serve(ctx context.Context) (err error) {
 	calls := run.NewGroup(ctx)
 	defer context.AfterFunc(services.Context(), func() { _ = calls.Stop() })() // Wait returns the same error
 	calls.Go("gateway", g.Run)
-	p.ReportStorage(service.SIPData(p.Dir, p.settings.Database), nil)
+	p.host.ReportStorage(service.SIPData(p.Dir, p.settings.Database), nil)
 	if err := p.Backups.Start(calls, backups.TargetOf(service.SIPData(p.Dir, p.settings.Database)), p.Version, p.Log); err != nil {
 		return errors.Join(err, calls.Stop())
 	}

@@ -75,7 +75,7 @@ type History struct {
 func Open(cfg Config) *History {
 	h := &History{cfg: cfg, tracker: newTracker(cfg.Node), partner: newPartner(cfg)}
 	prune := &periodic.Job{
-		Name: "history_retention", Interval: pruneInterval, FirstDelay: time.Minute,
+		Name: "history_retention", Interval: pruneInterval, FirstDelay: 2 * time.Second,
 		Do:      func(ctx context.Context) error { return h.prune(ctx, time.Now(), maxStoredSegments) },
 		OnError: func(err error) { cfg.Log.Warn("cannot prune the meeting history", "err", err) },
 	}

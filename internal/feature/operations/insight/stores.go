@@ -115,7 +115,7 @@ func classifyUse(bytes, limit int64) health.Kind {
 	switch {
 	case !isNearLimit(bytes, limit):
 		return ""
-	case limit-bytes <= min(health.MinFreeBytes, limit/100):
+	case limit-bytes <= min(health.MinFreeBytes, limit/100+1):
 		return health.StorageFull
 	}
 	return health.StorageLow

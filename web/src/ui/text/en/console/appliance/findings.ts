@@ -96,6 +96,8 @@ const findings = [
   'the media threads are at their CPU limit: {phrase}',
   'a media thread is at its CPU limit: its video is reduced',
   'the CPU quota is nearly used up ({count} CPUs): {phrase}',
+  'the process uses nearly all of its cores ({name}): {phrase}',
+  'add cores or nodes, or let more clients reach the UDP media port',
   'the uplink is nearly full ({name}): {phrase}',
   'new meetings are refused',
   'new meetings are refused and video is reduced',

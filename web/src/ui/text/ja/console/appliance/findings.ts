@@ -95,6 +95,8 @@ export default {
   'the media threads are at their CPU limit: {phrase}': 'メディアスレッドの CPU が上限に達しています。{phrase}',
   'a media thread is at its CPU limit: its video is reduced': '一部のメディアスレッドの CPU が上限に達したため、その映像を制限しています',
   'the CPU quota is nearly used up ({count} CPUs): {phrase}': 'CPU クォータ（{count} コア分）が不足しています。{phrase}',
+  'the process uses nearly all of its cores ({name}): {phrase}': 'プロセスが CPU コア（{name}）をほぼ使い切っています。{phrase}',
+  'add cores or nodes, or let more clients reach the UDP media port': 'コアまたはノードを追加するか、より多くのクライアントが UDP のメディアポートに接続できるようにしてください',
   'the uplink is nearly full ({name}): {phrase}': '上り回線（{name}）の帯域が不足しています。{phrase}',
   'new meetings are refused': '新しい会議の受け付けを停止しています',
   'new meetings are refused and video is reduced': '新しい会議の受け付けを停止し、映像を制限しています',

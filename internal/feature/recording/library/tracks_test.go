@@ -1,0 +1,91 @@
+package library
+
+import (
+	"archive/zip"
+	"bytes"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/feature/recording/bucket"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/s3test"
+	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/sfu/record"
+)
+
+func (n *testNode) addFiles(number int, names ...string) {
+	dir := n.storage.locate(formatID(number))
+	for _, name := range names {
+		must.Succeed(n.cluster, os.WriteFile(filepath.Join(dir, name), []byte("content"), 0o600))
+	}
+	must.Succeed(n.cluster, os.Chtimes(filepath.Join(dir, "manifest.json"), time.Time{}, time.Now()))
+}
+
+// expectTracks runs the retention on all nodes, and checks that the archive has either tracks or the video.
+func (n *testNode) expectTracks(number int, want bool) {
+	c := n.cluster
+	c.Helper()
+	for _, node := range c.nodes {
+		must.Succeed(c, node.deleteExpiredTracks(c.Context(), time.Now().Add(-time.Hour)))
+	}
+	w := httptest.NewRecorder()
+	must.Get(n.OpenDownload(c.Context(), formatID(number), "archive"))(c).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil))
+	var names []string
+	for _, f := range must.Get(zip.NewReader(bytes.NewReader(w.Body.Bytes()), int64(w.Body.Len())))(c).File {
+		names = append(names, f.Name)
+	}
+	isVideo := func(name string) bool {
+		return strings.HasSuffix(name, encryptedVideoName) || strings.HasSuffix(name, ".mp4")
+	}
+	if slices.ContainsFunc(names, isTrackFile) != want || slices.ContainsFunc(names, isVideo) == want || !slices.Contains(names, formatID(number)+"/manifest.json") {
+		c.Fatalf("the archive has %q; want tracks: %t", names, want)
+	}
+}
+
+func TestTracksGoOnlyIfTheVideoServesEveryone(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		c, a, b := newTestCluster(t, e, nil)
+		a.recordEntry(2*time.Hour, record.Manifest{Encrypted: true})
+		a.addFiles(1, "1-video.rtp", "1-video.rtp.index")
+		a.expectTracks(1, true) // no video
+		a.work()
+		a.expectTracks(1, true) // the escrow cannot open the video
+		a.addFiles(1, FileKeyEscrow)
+		c.held = "ann"
+		a.expectTracks(1, true)
+		c.held = ""
+		b.expectTracks(1, false)
+		a.work()
+		b.expectEntry("ann", "ready")
+		b.expectVideo("ann", "media1 ")
+
+		for number, age := range map[int]time.Duration{2: 2 * time.Hour, 3: time.Minute} {
+			a.record(number, age, record.Manifest{})
+			a.addFiles(number, "1-audio.ogg", formatVideoName(1))
+			a.work()
+			b.expectTracks(number, age < time.Hour)
+		}
+	})
+}
+
+func TestTracksLeaveTheBucket(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	s3 := s3test.Start(t)
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		number := map[bool]int{true: 11, false: 12}[strings.Contains(t.Name(), "sqlite")]
+		_, a, b := newTestCluster(t, e, must.Get(bucket.Open(s3.URL+"/recordings", s3test.Credentials))(t))
+		a.record(number, 2*time.Hour, record.Manifest{})
+		a.addFiles(number, "1-audio.ogg", formatVideoName(1))
+		a.work()
+		must.Succeed(t, uploader{a.Library}.uploadFinished(t.Context()), uploader{a.Library}.uploadFinished(t.Context()))
+		a.expectDirectories(0)
+		b.expectTracks(number, false)
+	})
+}

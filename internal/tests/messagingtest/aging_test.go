@@ -1,0 +1,250 @@
+//go:build linux
+
+package messagingtest
+
+import (
+	"database/sql"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/client/messaging"
+	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/kms/sealkey"
+	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/lab/storetest"
+	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/growth"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms/audit"
+	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/seal"
+)
+
+const (
+	quarters    = 8
+	quarterDays = 92
+	agedDays    = 120 // the retention of everything
+	day         = 24 * time.Hour
+)
+
+var (
+	deleteLaterRows = audit.Domain.Query(`DELETE FROM audit_row WHERE org = ? AND seq > ?`)
+	deleteHeads     = audit.Domain.Query(`DELETE FROM audit_head`)
+	deleteHeadKeys  = audit.Domain.Query(`DELETE FROM audit_key`)
+	selectHead      = audit.Domain.Query(`SELECT seq, hash, mac FROM audit_head WHERE org = ?`)
+	updateHead      = audit.Domain.Query(`UPDATE audit_head SET seq = ?, hash = ?, mac = ? WHERE org = ?`)
+)
+
+// agingLab moves stored times back, which to the server is the same as moving its clock ahead.
+type agingLab struct {
+	backedUpLab
+	org  string
+	head struct { // of the KMS's chain, after the rows that have their final time
+		seq       int64
+		hash, mac []byte
+	}
+}
+
+func (l *agingLab) visitDatabases(visit func(db *sql.DB, table string), files ...string) {
+	for _, file := range files {
+		db := must.Get(sql.Open("sqlite", "file:"+filepath.Join(l.DataDir, file)+"?_pragma=busy_timeout(60000)"))(l.t)
+		for _, table := range l.queryTexts(db, `SELECT name FROM sqlite_master WHERE type = 'table'`) {
+			visit(db, table)
+		}
+		must.Succeed(l.t, db.Close())
+	}
+}
+
+func (l *agingLab) queryTexts(db *sql.DB, query string, args ...any) []string {
+	var text sql.NullString
+	must.Succeed(l.t, db.QueryRow(`SELECT group_concat(name, ' ') FROM (`+query+`)`, args...).Scan(&text))
+	return strings.Fields(text.String)
+}
+
+// shiftTimes ages the rows of the stores by a quarter: every integer that is a time or a day.
+func (l *agingLab) shiftTimes() {
+	now := time.Now()
+	l.visitDatabases(func(db *sql.DB, table string) {
+		if findGroup(table).Store == "" {
+			return
+		}
+		for _, column := range l.queryTexts(db, `SELECT name FROM pragma_table_info(?) WHERE type IN ('BIGINT', 'INTEGER')`, table) {
+			unit := time.Microsecond
+			if strings.HasSuffix(column, "day") {
+				unit = day
+			}
+			must.Get(db.Exec(fmt.Sprintf(`UPDATE %s SET "%s" = "%[2]s" - ? WHERE "%[2]s" BETWEEN ? AND ?`, table, column),
+				int64(quarterDays*day/unit), now.AddDate(-3, 0, 0).UnixNano()/int64(unit), now.AddDate(3, 0, 0).UnixNano()/int64(unit)))(l.t)
+		}
+	}, "core.db", "identity/identity.db")
+}
+
+// backdateChain writes the KMS's new records again with an earlier time. A chain's times cannot change
+// later, so each quarter gets its final age at once, and the retention shrinks instead.
+func (l *agingLab) backdateChain(age time.Duration) {
+	t, dir, barrier := l.t, datadir.KMS(l.DataDir), seal.New(time.Now)
+	s := storetest.Open(t, filepath.Join(dir, "kms.db"), keyring.Domains()...)
+	must.Succeed(t, barrier.Unseal(t.Context(), s, must.Get(sealkey.Open(datadir.KMSSealKey(dir), dir))(t)))
+	log := audit.New(barrier, func() time.Time { return time.Now().Add(-age) })
+	must.Succeed(t, s.Update(t.Context(), func(tx *store.Tx) error {
+		rows, err := audit.Rows(tx, l.org, l.head.seq, 1<<20)
+		execute := func(query store.Query, args ...any) {
+			if err == nil {
+				_, err = tx.Exec(query, args...)
+			}
+		}
+		if execute(deleteLaterRows, l.org, l.head.seq); l.head.seq > 0 {
+			execute(updateHead, l.head.seq, l.head.hash, l.head.mac, l.org)
+		} else { // both chains begin again
+			execute(deleteHeads)
+			execute(deleteHeadKeys)
+			execute(deleteLaterRows, "", 0)
+		}
+		for _, r := range rows {
+			if err == nil {
+				_, err = log.Append(tx, r.Entry)
+			}
+		}
+		if err != nil {
+			return err
+		}
+		return tx.One(selectHead, []any{l.org}, &l.head.seq, &l.head.hash, &l.head.mac)
+	}), barrier.Seal(), s.Close())
+}
+
+func findGroup(table string) growth.Group {
+	for _, g := range growth.Catalog {
+		if strings.Contains(" "+strings.Join(strings.Fields(g.Tables), " ")+" ", " "+table+" ") {
+			return g
+		}
+	}
+	return growth.Group{}
+}
+
+// countRows returns the rows of each store that has a retention.
+func (l *agingLab) countRows() map[string]int {
+	counts := map[string]int{}
+	l.visitDatabases(func(db *sql.DB, table string) {
+		if g := findGroup(table); strings.Contains(g.Bound, "keep_days") || strings.Contains(g.Bound, "retention") {
+			var rows int
+			must.Succeed(l.t, db.QueryRow(`SELECT count(*) FROM `+table).Scan(&rows))
+			counts[g.Store] += rows
+		}
+	}, "core.db", "identity/identity.db", "kms/kms.db")
+	return counts
+}
+
+func TestOrganizationAgesByTwoYears(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	retentions := fmt.Sprintf("[history]\nkeep_days = %d\n[activity]\nkeep_days = %[1]d\nusage_keep_days = %[1]d\n[identity]\naudit_keep_days = %[1]d\n", agedDays)
+	l := &agingLab{backedUpLab: startWithBackups(t, createDestination(t), retentions)}
+	config := must.Get(os.ReadFile(l.ConfigFile))(t)
+	must.Get(l.SignUp(must.Context(t), "Alice"))(t)
+	held := must.Get(l.SignUp(must.Context(t), "Henry"))(t).Account()
+	officer := must.Get(l.SignUp(must.Context(t), "Olivia", "compliance"))(t)
+	must.Succeed(t, officer.Holds().Place(must.Context(t), "case", messaging.HoldScope{Accounts: []string{held}}), l.EnableService(must.Context(t), "search"))
+	runCtl(t, l.Lab, "messaging", "settings", "set", "retention", fmt.Sprint("days=", agedDays))
+	colleague := l.Admin.Account()
+	_, l.org, _ = strings.Cut(colleague, "@")
+	openSpace := func() (*messaging.Client, *messaging.Space) {
+		alice := must.Get(l.SignIn(must.Context(t), "Alice"))(t)
+		return alice, must.Get(alice.OpenDirect(must.Context(t), colleague))(t)
+	}
+
+	var afterOneYear map[string]int
+	for quarter := 1; quarter <= quarters; quarter++ {
+		alice, space := openSpace()
+		for range 3 {
+			openSpace()
+			sendWithAttachment(t, space, "minutes", "minutes.txt")
+		}
+		text := fmt.Sprintf("report%c", 'a'+quarter)
+		send(t, space, text)
+		awaitHits(t, alice, text, text)
+		t.Run(fmt.Sprint("meeting ", quarter), func(t *testing.T) { startAudioMeeting(t, l.Lab, newRootCaller(t, l.Lab)) })
+		must.Succeed(t, l.Stop())
+		remaining := (quarters - quarter) * quarterDays
+		l.shiftTimes()
+		l.backdateChain(time.Duration(remaining+quarterDays) * day)
+		must.Succeed(t, os.WriteFile(l.ConfigFile, fmt.Appendf(nil, "%s\n[kms]\naudit_keep_days = %d\n", config, remaining+agedDays), 0o600), l.Restart(must.Context(t)))
+		runCtl(t, l.Lab, "messaging", "expire")
+		// The services report their sizes after their first deletions.
+		must.WaitFor(t, "the measurement", func() bool {
+			metrics := must.Get(l.Metrics(must.Context(t)))(t)
+			return !strings.Contains(metrics, `sotto_storage_bytes{store="messages"} 0`+"\n") && !strings.Contains(metrics, `{job="history_retention"} 0`+"\n")
+		})
+		if quarter == quarters/2 {
+			time.Sleep(3 * time.Second)
+			afterOneYear = l.countRows()
+		}
+	}
+	must.Eventually(t, func() (err error) {
+		counts := l.countRows()
+		for _, name := range []string{"messages", "search", "history", "activity", "usage", "identity_audit", "kms_audit"} {
+			if counts[name] == 0 || counts[name] > afterOneYear[name]*5/4+1 {
+				err = errors.Join(err, fmt.Errorf("%s has %d rows, and had %d a year ago", name, counts[name], afterOneYear[name]))
+			}
+		}
+		return err
+	})
+	t.Log("rows after one year:", afterOneYear, "and after two:", l.countRows())
+	awaitStoredFiles(t, l.Lab, 2*3) // those that have just expired stay for a grace period
+	l.visitDatabases(func(db *sql.DB, table string) {
+		const selectOld = `SELECT DISTINCT CASE WHEN actor || object LIKE ? THEN 'held' ELSE event END AS name FROM id_audit WHERE at < ?`
+		if id, _, _ := strings.Cut(held, "@"); table == "id_audit" {
+			if got := l.queryTexts(db, selectOld, "%"+id+"%", time.Now().Add(-agedDays*day).UnixMicro()); fmt.Sprint(got) != "[held]" {
+				t.Errorf("expired audit records: %v, want only those of the held account", got)
+			}
+		}
+	}, "identity/identity.db")
+
+	archives := filepath.Join(t.TempDir(), "archives")
+	must.Succeed(t, os.CopyFS(archives, os.DirFS(filepath.Join(datadir.KMS(l.DataDir), "audit-archives"))))
+	l.expect(true, "backup")
+	l.destroy()
+	l.expect(true, "restore --kit "+l.kit)
+	must.Succeed(t, l.Restart(must.Context(t)))
+	if _, space := openSpace(); len(readTexts(t, space)) != 4 {
+		t.Errorf("restored messages: %q", readTexts(t, space))
+	}
+	out := must.Get(l.Run(must.Context(t), "kms", "audit", "verify", "--data", datadir.KMS(l.DataDir), "--archives", archives))(t)
+	var archived, verified int
+	if _, after, _ := strings.Cut(out, "\n  "); must.Get(fmt.Sscanf(after, "%d earlier rows are archived, %d of them verified", &archived, &verified))(t) != 2 || archived != verified {
+		t.Errorf("verification: %s", out)
+	}
+}
+
+func TestStoresAreMeasuredAndWarnOfTheirLimits(t *testing.T) {
+	t.Parallel()
+	l := backedUpLab{t: t, Lab: messaginglab.Start(t, "[messaging]\nfiles_total_quota_bytes = 1000000\n[recording]\nenabled = true\nmax_bytes = 200000\n")}
+	l.addRecording(finishedRecording)
+	space := openSpace(t, l.Lab)
+	sendFiles(t, space, uploadFile(t, space, "plan", make([]byte, 850_000)))
+	must.Eventually(t, func() error {
+		_, body, err := l.Request(must.Context(t), "GET", "/readyz?strict", nil)
+		if text := string(body); err == nil && (!strings.Contains(text, "fault storage_full") || !strings.Contains(text, "advice storage_low")) {
+			err = errors.New(text)
+		}
+		return err
+	})
+	sizes := map[string]adminops.StoreUse{}
+	for _, s := range getAdmin[adminops.StorageUse](t, newRootCaller(t, l.Lab), "/storage").Stores {
+		sizes[s.Name] = s
+	}
+	if sizes["files"].LimitBytes != 1_000_000 || sizes["recordings"].Bytes < 200_000 || min(sizes["messages"].Bytes, sizes["kms_audit"].Bytes, sizes["identity_audit"].Bytes) == 0 {
+		t.Errorf("stores: %+v", sizes)
+	}
+	db := must.Get(sql.Open("sqlite", "file:"+filepath.Join(l.DataDir, "identity/identity.db")+"?_pragma=busy_timeout(60000)"))(t)
+	defer db.Close()
+	must.Get(db.Exec(`UPDATE id_audit SET at = at - ? WHERE number <= 2`, (100 * day).Microseconds()))(t)
+	if out, err := l.Run(must.Context(t), "ctl", "--config", l.ConfigFile, "settings", "set", "identity.audit_keep_days=90"); !strings.Contains(out, "up to 2 audit records") {
+		t.Errorf("a new retention does not say what it deletes: %v, %s", err, out)
+	}
+}
