@@ -84,6 +84,8 @@ func (l *agingLab) shiftTimes() {
 				int64(quarterDays*day/unit), now.AddDate(-3, 0, 0).UnixNano()/int64(unit), now.AddDate(3, 0, 0).UnixNano()/int64(unit)))(l.t)
 		}
 	}, "core.db", "identity/identity.db")
+	// The server has run all that time. A gap would look like a wrong clock, and delay the deletions.
+	queryCore(l.t, l.Lab, `UPDATE activity SET at = ? WHERE at = (SELECT max(at) FROM activity)`, now.UnixMicro())
 }
 
 // backdateChain writes the KMS's new records again with an earlier time. A chain's times cannot change
@@ -195,7 +197,7 @@ func TestOrganizationAgesByTwoYears(t *testing.T) {
 		return err
 	})
 	t.Log("rows after one year:", afterOneYear, "and after two:", l.countRows())
-	awaitStoredFiles(t, l.Lab, 2*3) // those that have just expired stay for a grace period
+	awaitStoredFiles(t, l.Lab, 3)
 	l.visitDatabases(func(db *sql.DB, table string) {
 		const selectOld = `SELECT DISTINCT CASE WHEN actor || object LIKE ? THEN 'held' ELSE event END AS name FROM id_audit WHERE at < ?`
 		if id, _, _ := strings.Cut(held, "@"); table == "id_audit" {
