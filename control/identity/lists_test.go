@@ -21,7 +21,7 @@ const numbersUpTo = `WITH RECURSIVE n (i) AS (SELECT CAST(1 AS BIGINT) UNION ALL
 // The IDs of accounts are in another order than their addresses, as random IDs are.
 var (
 	seedAccounts = identity.Domain.Query(numbersUpTo + `INSERT INTO id_account (id, organisation, email, name, roles, state, created, seen)
-		SELECT 'u_' || (i * 7919 % 1000003) || 'abcdefghijklmnopqrst', 'example.org', 'given.family' || i || '@example.org', CASE WHEN i = 77 THEN 'Åsa Östberg' ELSE 'Given Name ' || i END,
+		SELECT 'u_' || (i * 7919 % 1000003) || 'abcdefghijklmnopqrst', 'example.org', 'given.family' || i || '@example.org', CASE WHEN i = 77 THEN 'Åsa Östberg' WHEN i > 1000 AND i % 5 = 0 THEN 'Givén Name ' || i ELSE 'Given Name ' || i END,
 		CASE WHEN i % 1000 = 0 THEN ' admin member ' ELSE ' member ' END, CASE WHEN i % 2000 = 7 THEN 'disabled' ELSE 'active' END, i, i FROM n`)
 	seedDevices = identity.Domain.Query(numbersUpTo + `INSERT INTO id_device (id, account, proof, name, created, seen, ends, generation, rotated, closed)
 		SELECT 'd_' || i || id, id, id, 'Firefox on Linux', 1, 1, 9000000000000000, 1, 1, 0 FROM n, id_account`)
@@ -156,6 +156,24 @@ func BenchmarkLists(b *testing.B) {
 				b.Run(c[0], func(b *testing.B) {
 					for b.Loop() {
 						if _, status := list(c[1]); status != http.StatusOK {
+							b.Fatalf("status %d", status)
+						}
+					}
+				})
+			}
+		})
+	}
+}
+
+// BenchmarkNameSearch measures a picker's search among 20 000 accounts, of which every fifth has an accent.
+func BenchmarkNameSearch(b *testing.B) {
+	for _, engine := range []storetest.Engine{storetest.SQLite, storetest.Postgres} {
+		b.Run(fmt.Sprint(engine), func(b *testing.B) {
+			list := seedOrganisation(b, engine, 20_000, 2, 1)
+			for _, search := range []string{"g", "ostberg", "name%2019999", "nobody"} {
+				b.Run(search, func(b *testing.B) {
+					for b.Loop() {
+						if _, status := list("users?order=match&limit=20&search=" + search); status != http.StatusOK {
 							b.Fatalf("status %d", status)
 						}
 					}

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"net/http"
 	"os"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -129,7 +130,9 @@ func TestSessionsLeaveABusyShard(t *testing.T) {
 	var audio audioCounter
 	audio.startMeeting(n, n.createRoom())
 	n.startLoad()
-	n.lowerQuotaUntil("sessions moved off a busy shard")
+	// Both meetings begin on one shard, and the small one may move first.
+	isSplit := regexp.MustCompile(`sessions moved off a busy shard.* sessions=([3-9]|\d\d)`).MatchString
+	n.rampDown(0.88, "a split of the large meeting", func() bool { return isSplit(n.Log()) })
 	n.setQuota(2)
 	audio.awaitFrames(t, 100)
 	if lost := audio.expected.Load() - audio.received.Load(); lost*100 >= audio.expected.Load() {
