@@ -13,6 +13,9 @@ func (r *room) prepareEnd(ctx context.Context, host *Session) (wire.Reply, *wire
 	if refusal := host.authorizeModeration(ctx); refusal != nil {
 		return nil, refusal
 	}
+	r.mu.Lock()
+	host.isEnding = true // a sweep would close its connection before the reply
+	r.mu.Unlock()
 	_ = r.admission.removals.recordEnd(ctx) // a host must be able to end the meeting while the database is down
 	return &wire.EndMeetingOK{}, nil
 }

@@ -15,8 +15,8 @@ import (
 var checkpointFields = map[string]string{
 	"signaling.room": "id members seated owners closed speakers recording metadata admission lobby chat reactions breakouts broadcast encryption starter" +
 		" | svc log users meeting output gate departed mu lingers calls",
-	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID captions seated ended remote events replies resumeID transientReactions" +
-		" | svc room limiter roomEventLimiter turn gone link expiry absence confirmed tokenSeq", // expiry: see TestResumeWindowAfterTakeover
+	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID captions seated ended remote events replies resumeID transientReactions hasToken" +
+		" | svc room limiter roomEventLimiter turn gone link expiry absence confirmed tokenSeq isEnding", // expiry: see TestResumeWindowAfterTakeover
 	"signaling.sessionCaptions":      "languages reads | sess",
 	"signaling.mediaSession":         "dataAllowed tracks data offer offerSeq answered stream video standing | session room changing endpoint",
 	"signaling.standingSubscription": "terms pending all | running",

@@ -20,6 +20,7 @@ const cutOffPrefix = "c_"
 
 var rejoinFields = []checkpointField{
 	declareSessionField("rejoined/", asText[string](), func(s *Session) *string { return &s.principal.rejoinedWith }),
+	declareSessionField("has-token/", asFlag, func(s *Session) *bool { return &s.hasToken }),
 }
 
 // roomRejoins gives newcomers their admissions, and continues earlier ones from rejoin tokens.
@@ -152,7 +153,7 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 // sendToken sends a session its role and a new rejoin token. The room's lock is held.
 func (j *roomRejoins) sendToken(sess *Session, token string) {
 	sess.sendEvent(&wire.RoleChanged{Role: sess.principal.Role, Pass: token})
-	sess.tokenSeq = sess.events.last
+	sess.tokenSeq, sess.hasToken = sess.events.last, false
 	_, hasMissed := j.room.admission.removals.FindMissedToken(sess.principal.credential.Admission.Person)
 	if !sess.ended && (sess.link == nil || hasMissed) { // an earlier record must not outlive its role
 		j.noteAbsence(sess)
@@ -171,7 +172,7 @@ func (j *roomRejoins) noteAbsence(sess *Session) {
 	person := p.credential.Admission.Person
 	// A generation is the time of its reset. An application's token outlasts all of them.
 	isReissued := p.pass.Holder != person || min(p.credential.Links, sess.since.UnixMilli()-1) < a.access.links
-	if !isReissued || person == "" || sess.direct || isAudience(sess.broadcast, *p) || p.isIngest() || j.room.departed.Load() {
+	if !isReissued || sess.hasToken || person == "" || sess.direct || isAudience(sess.broadcast, *p) || p.isIngest() || j.room.departed.Load() {
 		return
 	}
 	missed := removal.MissedToken{Holder: p.pass.Holder, Role: string(p.Role), Links: a.access.links}

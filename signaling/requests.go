@@ -216,6 +216,7 @@ func (sess *Session) acknowledge(seq int64) {
 	sess.events.forget(seq)
 	if seq <= sess.events.last {
 		sess.replies.forget(seq)
+		sess.hasToken = sess.hasToken || 0 < sess.tokenSeq && sess.tokenSeq <= seq
 	}
 }
 

@@ -52,6 +52,8 @@ type Session struct {
 	resumeID  int64 // of the latest resume that succeeded
 	confirmed bool  // the client has shown that it received join.ok
 	tokenSeq  int64 // of the last event with a rejoin token
+	hasToken  bool  // the client has acknowledged that event
+	isEnding  bool  // it is ending the meeting, and its reply is not queued yet
 
 	seated  bool
 	ended   bool

@@ -47,7 +47,9 @@ func (s *roomSweeper) listPresences(ctx context.Context) (list []presence) {
 		add(admissionRequest{way: wayStay, principal: starter, starter: true}, nil, func(verdict) { r.starter.stopRecording(ctx, starter) })
 	}
 	for _, sess := range r.members {
-		add(s.newStayRequest(sess), sess, sess.endForVerdict)
+		if !sess.isEnding {
+			add(s.newStayRequest(sess), sess, sess.endForVerdict)
+		}
 	}
 	if audience := r.broadcast.audience; audience != nil && !audience.isEncrypted() {
 		for _, v := range audience.viewers {

@@ -54,8 +54,11 @@ func presentByJoin(v roomVisitor, joinToken func() string, pass, refusal string)
 		present: func() (bool, error) {
 			conn, reply := v.OpenSocket(v.t, v.site, fmt.Sprintf(`{"id":1,"version":1,"type":"join","name":"Ann","token":%q,"pass":%q}`, joinToken(), pass))
 			defer conn.CloseNow()
-			if accepted := strings.Contains(reply, "join.ok"); accepted || strings.Contains(reply, refusal) {
-				return accepted, nil
+			if strings.Contains(reply, "join.ok") {
+				roomSocket{t: v.t, conn: conn}.request(2, "leave", "") // one who is only offline stays through a reset
+				return true, nil
+			} else if strings.Contains(reply, refusal) {
+				return false, nil
 			}
 			return false, errors.New(reply)
 		},
@@ -146,6 +149,7 @@ func issueMintedJoinToken(s grantScenario) issuedCredential {
 func issueRejoinToken(s grantScenario) issuedCredential {
 	m := s.startMeeting("", false)
 	first := m.joinWith("join.ok", s.near.public.withAccount(s.user).create("/api/v1/meetings/"+m.room+"/token", "{}").Token, "")
+	first.request(2, "leave", "")
 	m.host.lock()
 	m.locked = true
 	return presentByJoin(m.roomVisitor, func() string { return m.call(http.StatusOK, "token", "").Token }, first.Pass, "room_locked")

@@ -83,7 +83,7 @@ func checkOrganizerChange(s grantScenario) {
 	series := s.scheduleSeries()
 	m := s.startMeeting(series.Room, true)
 	s.near.public.withAccount(s.user).create("/api/v1/meetings/"+m.room+"/schedule/transfer", `{"to":%q}`, s.colleague.ID)
-	pass := m.host.expect("role", "host")
+	pass := m.host.acceptToken()
 	m.offer(401, "whep", series.HostToken)
 	m.join("room_locked", "", m.host.Pass)
 	m.join("join.ok", "", pass)

@@ -91,6 +91,19 @@ func (s roomSocket) request(id int, kind, fields string) {
 
 func (s roomSocket) lock() { s.request(2, "door", `,"door":{"lobby":true,"locked":true}`) }
 
+// acceptToken returns the next rejoin token, and acknowledges it. Until then, the earlier one works.
+func (s roomSocket) acceptToken() string {
+	s.t.Helper()
+	var e struct {
+		Pass string
+		Seq  int64
+	}
+	must.Succeed(s.t, json.Unmarshal([]byte(appliancelab.AwaitEvent(s.t, s.conn, "role")), &e))
+	must.Succeed(s.t, s.conn.Write(s.t.Context(), websocket.MessageText, fmt.Appendf(nil, `{"id":100,"type":"ping","lastSeq":%d}`, e.Seq)))
+	appliancelab.AwaitEvent(s.t, s.conn, "ping.ok")
+	return e.Pass
+}
+
 func (s roomSocket) expect(event, part string) (pass string) {
 	s.t.Helper()
 	var e struct{ Pass string }
@@ -191,7 +204,7 @@ func TestResetLinksAcrossNodesAndFailover(t *testing.T) {
 
 	v.call(401, "reset-links", "")
 	renewed := must.Get(client.ResetLinks(must.Context(t), v.site, appliancelab.InsecureTLS(), v.room, hostToken))(t)
-	pass := guest.expect("role", "participant")
+	pass := guest.acceptToken()
 	awaitSignalingMetric(t, owner, "credentials_ended_total", 2)
 	host.request(3, "history", "")
 
@@ -270,7 +283,7 @@ func TestMeetingTokensEndWithAccountAndDevice(t *testing.T) {
 			t.Log("disconnected after", time.Since(started))
 			waiting.expect("lobby", "refused")
 			awaitSignalingMetric(t, a.Node, "viewers", 0)
-			guest.open("session_gone", fmt.Sprintf(`"type":"resume","session":%q,"resumeToken":%q,"lastSeq":0`, session.Session, session.ResumeToken))
+			guest.open("resume.ok", fmt.Sprintf(`"type":"resume","session":%q,"resumeToken":%q,"lastSeq":0`, session.Session, session.ResumeToken)).expect("removed", cause)
 			guest.joinWith("unauthorized", joinToken, "")
 			if cause == "account-ended" { // the room is suspended
 				guest.call(410, "token", "")

@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/lab"
+	"github.com/sotto-edge/sotto/internal/lab/appliancelab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -128,6 +129,18 @@ func (run *ownersRun) replenishRooms() {
 	}
 }
 
+// awaitJoin retries, because the node may not know yet that an account is enabled again.
+func (run *ownersRun) awaitJoin(u *roomUser, node appliancelab.Client, room string) (joined roomSocket) {
+	must.WaitFor(run.t, "a join", func() bool {
+		var token grantReply
+		_, body := u.api.send(http.MethodPost, "/meetings/"+room+"/token", "{}")
+		_ = json.Unmarshal([]byte(body), &token) // as in grantCaller.create
+		joined = roomVisitor{node, run.t, run.url, room}.joinWith("", token.Token, "")
+		return joined.Participant != ""
+	})
+	return joined
+}
+
 func (run *ownersRun) joinRoom() string {
 	r, u, node := run.pickRoom(), run.pickActive(run.guest), pickRandom(run.random, run.nodes)
 	if r.closed || run.disabled[r.owner] {
@@ -135,14 +148,7 @@ func (run *ownersRun) joinRoom() string {
 		return "refused"
 	}
 	if !r.inSpace || run.members[u] {
-		var joined roomSocket
-		must.WaitFor(run.t, "a join", func() bool { // the node may not know yet that an account is enabled again
-			var token grantReply
-			_, body := u.api.send(http.MethodPost, "/meetings/"+r.id+"/token", "{}")
-			_ = json.Unmarshal([]byte(body), &token) // as in grantCaller.create
-			joined = roomVisitor{node, run.t, run.url, r.id}.joinWith("", token.Token, "")
-			return joined.Participant != ""
-		})
+		joined := run.awaitJoin(u, node, r.id)
 		r.leakedPass = joined.Pass
 		run.keepSession(r, u, joined, false)
 		return "entered"
@@ -173,7 +179,7 @@ func (run *ownersRun) toggleMember() string {
 	must.Succeed(run.t, run.space.Members().Add(ctx, u.Account()))
 	for _, r := range run.rooms {
 		if r.inSpace && !r.closed { // a join makes the meeting see even a membership that the next step ends
-			u.join("join.ok", r.id, "", "").request(2, "leave", "")
+			run.awaitJoin(u, pickRandom(run.random, run.nodes), r.id).request(2, "leave", "")
 		}
 	}
 	return "added"
