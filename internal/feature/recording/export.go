@@ -29,6 +29,9 @@ func Export(ctx context.Context, keys KeySource, src, dst string) (record.Manife
 	if err != nil {
 		return m, err
 	}
+	if !library.HasTracks(src) {
+		return m, errors.New("the tracks were deleted after recording.tracks_keep_days: name a file that ends in .mp4 to export the video")
+	}
 	records, err := readEscrow(src)
 	if err != nil {
 		return m, err

@@ -25,6 +25,9 @@ func ExportVideo(ctx context.Context, keys KeySource, src string, x compose.Expo
 		return 0, err
 	}
 	if plain, encrypted, ok := library.FindRemainingVideos(x.Parts); ok {
+		if x.Layout == compose.Speaker {
+			x.Warn(errors.New("the tracks were deleted, so the video keeps the layout that it was made with"))
+		}
 		return exportRemainingVideo(ctx, keys, x.Parts, plain, encrypted, x.Output)
 	}
 	ffmpeg, err := compose.FindFFmpeg(ctx)

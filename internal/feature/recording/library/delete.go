@@ -97,8 +97,11 @@ func (l *Library) deleteExpired(ctx context.Context) error {
 		return err
 	}
 	var parts []string
-	err = l.view(ctx, func(tx *store.Tx) (err error) {
-		parts, err = catalog.ListExpired(tx, time.Now().Add(-l.cfg.Keep))
+	err = l.view(ctx, func(tx *store.Tx) error {
+		now, err := tx.RetentionTime(time.Now())
+		if err == nil {
+			parts, err = catalog.ListExpired(tx, now.Add(-l.cfg.Keep))
+		}
 		return err
 	})
 	for _, part := range parts {

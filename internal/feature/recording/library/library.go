@@ -143,7 +143,7 @@ func New(cfg Config) *Library {
 	}
 	addJob(l, "recording_retention", retentionInterval, l.deleteExpired)
 	if cfg.KeepTracks > 0 {
-		addJob(l, "recording_tracks", retentionInterval, func(ctx context.Context) error { return l.deleteExpiredTracks(ctx, time.Now().Add(-cfg.KeepTracks)) })
+		addJob(l, "recording_tracks", retentionInterval, func(ctx context.Context) error { return l.deleteExpiredTracks(ctx, cfg.KeepTracks) })
 	}
 	return l
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
@@ -36,10 +37,13 @@ func hasFile(dir, name string) bool {
 	return err == nil
 }
 
+// HasTracks reports whether the retention has left the tracks in a part's directory.
+func HasTracks(dir string) bool { return !hasFile(dir, tracksMarker) }
+
 // FindRemainingVideos returns the video files of a recording whose tracks were deleted, given the
 // directories of its parts. ok is false if it has its tracks.
 func FindRemainingVideos(parts []string) (plain string, encrypted []string, ok bool) {
-	if !slices.ContainsFunc(parts, func(dir string) bool { return hasFile(dir, tracksMarker) }) {
+	if !slices.ContainsFunc(parts, func(dir string) bool { return !HasTracks(dir) }) {
 		return "", nil, false
 	}
 	if last, name := parts[len(parts)-1], formatVideoName(len(parts)); hasFile(last, name) {
@@ -57,7 +61,15 @@ func FindRemainingVideos(parts []string) (plain string, encrypted []string, ok b
 
 // deleteExpiredTracks deletes this node's tracks of the old recordings that have a complete video. It
 // has the video of an unencrypted one made, for the next run.
-func (l *Library) deleteExpiredTracks(ctx context.Context, cutoff time.Time) error {
+func (l *Library) deleteExpiredTracks(ctx context.Context, keep time.Duration) error {
+	var cutoff time.Time
+	if err := l.view(ctx, func(tx *store.Tx) error {
+		now, err := tx.RetentionTime(time.Now())
+		cutoff = now.Add(-keep)
+		return err
+	}); err != nil {
+		return err
+	}
 	chains, err := l.listChains(ctx, nil)
 	if _, partial := errors.AsType[*admin.PartialError](err); partial {
 		return nil // a recording may have further parts
@@ -76,6 +88,10 @@ func (l *Library) deleteExpiredTracks(ctx context.Context, cutoff time.Time) err
 		case failure != nil:
 			return failure
 		default:
+			if failure := (download{l, c}).checkVideo(ctx); failure != nil {
+				err = errors.Join(err, fmt.Errorf("recording %s keeps its tracks: %w", c[0].ID, failure))
+				continue
+			}
 			for _, p := range c {
 				if isOwn(p) {
 					err = errors.Join(err, l.deleteTracks(ctx, p))
@@ -167,35 +183,67 @@ func (l *Library) markInBucket(ctx context.Context, p Part) error {
 	})
 }
 
-// addRemainingVideo adds the video to an archive, where FindRemainingVideos expects it.
-func (d download) addRemainingVideo(ctx context.Context, add func(name string) (io.Writer, error)) error {
-	holder, name, peerPath := d.chain.last(), formatVideoName(len(d.chain)), "video/"+strconv.Itoa(len(d.chain))
-	if d.chain.isEncrypted() {
-		if err := d.view(ctx, func(tx *store.Tx) error {
-			e, err := catalog.FindEntry(tx, d.chain[0].ID)
-			if err != nil {
-				return err
-			}
-			video, err := catalog.GetDirectory(tx, e.Video)
-			if holder, name, peerPath = (Part{ID: video.ID, Node: video.Node}), encryptedVideoName, "encrypted"; d.readsLocally(video) {
-				holder.Node = d.cfg.Node
-			}
-			return err
-		}); err != nil {
+// remainingVideo locates the video that takes the place of a recording's tracks.
+type remainingVideo struct {
+	holder         Part
+	name, peerPath string
+	bytes          int64
+}
+
+func (d download) findVideo(ctx context.Context) (v remainingVideo, _ error) {
+	if !d.chain.isEncrypted() {
+		return remainingVideo{d.chain.last(), formatVideoName(len(d.chain)), "video/" + strconv.Itoa(len(d.chain)), d.chain.video().Bytes}, nil
+	}
+	err := d.view(ctx, func(tx *store.Tx) error {
+		e, err := catalog.FindEntry(tx, d.chain[0].ID)
+		if err != nil {
 			return err
 		}
-	}
+		video, err := catalog.GetDirectory(tx, e.Video)
+		if v = (remainingVideo{Part{ID: video.ID, Node: video.Node}, encryptedVideoName, "encrypted", e.Bytes}); d.readsLocally(video) {
+			v.holder.Node = d.cfg.Node
+		}
+		return err
+	})
+	return v, err
+}
+
+func (d download) copyVideo(ctx context.Context, w io.Writer, v remainingVideo) (n int64, err error) {
 	var video io.ReadCloser
-	entry, err := add(holder.ID + "/" + name)
-	if err == nil && holder.Node == d.cfg.Node {
-		video, _, err = d.storage.openFile(ctx, holder.ID, name)
-	} else if err == nil {
-		video, err = d.peers.newRPCClient(holder).Open(ctx, http.MethodGet, formatPeerURL(holder, peerPath), nil)
+	if v.holder.Node == d.cfg.Node {
+		video, _, err = d.storage.openFile(ctx, v.holder.ID, v.name)
+	} else {
+		video, err = d.peers.newRPCClient(v.holder).Open(ctx, http.MethodGet, formatPeerURL(v.holder, v.peerPath), nil)
 	}
+	if err != nil {
+		return 0, err
+	}
+	defer video.Close()
+	return io.Copy(w, video)
+}
+
+// checkVideo reads the whole video, which is about to become the only copy.
+func (d download) checkVideo(ctx context.Context) error {
+	v, err := d.findVideo(ctx)
 	if err != nil {
 		return err
 	}
-	defer video.Close()
-	_, err = io.Copy(entry, video)
+	n, err := d.copyVideo(ctx, io.Discard, v)
+	if err == nil && (n == 0 || n != v.bytes) {
+		err = fmt.Errorf("its video has %d of %d bytes", n, v.bytes)
+	}
+	return err
+}
+
+// addRemainingVideo adds the video to an archive, where FindRemainingVideos expects it.
+func (d download) addRemainingVideo(ctx context.Context, add func(name string) (io.Writer, error)) error {
+	v, err := d.findVideo(ctx)
+	if err != nil {
+		return err
+	}
+	entry, err := add(v.holder.ID + "/" + v.name)
+	if err == nil {
+		_, err = d.copyVideo(ctx, entry, v)
+	}
 	return err
 }

@@ -33,7 +33,7 @@ func (n *testNode) expectTracks(number int, want bool) {
 	c := n.cluster
 	c.Helper()
 	for _, node := range c.nodes {
-		must.Succeed(c, node.deleteExpiredTracks(c.Context(), time.Now().Add(-time.Hour)))
+		must.Succeed(c, node.deleteExpiredTracks(c.Context(), time.Hour))
 	}
 	w := httptest.NewRecorder()
 	must.Get(n.OpenDownload(c.Context(), formatID(number), "archive"))(c).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil))
@@ -61,6 +61,13 @@ func TestTracksGoOnlyIfTheVideoServesEveryone(t *testing.T) {
 		c.held = "ann"
 		a.expectTracks(1, true)
 		c.held = ""
+		video := must.Get(filepath.Glob(a.storage.locate("*/" + encryptedVideoName)))(t)[0]
+		whole := must.Get(os.ReadFile(video))(t)
+		must.Succeed(t, os.Truncate(video, 3))
+		if err := a.deleteExpiredTracks(t.Context(), time.Hour); err == nil || !HasTracks(a.storage.locate(formatID(1))) {
+			t.Errorf("a truncated video has replaced the tracks: %v", err)
+		}
+		must.Succeed(t, os.WriteFile(video, whole, 0o600))
 		b.expectTracks(1, false)
 		a.work()
 		b.expectEntry("ann", "ready")
@@ -72,6 +79,20 @@ func TestTracksGoOnlyIfTheVideoServesEveryone(t *testing.T) {
 			a.work()
 			b.expectTracks(number, age < time.Hour)
 		}
+	})
+}
+
+func TestRecordingsOutlastAJumpOfTheClock(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		c, a, b := newTestCluster(t, e, nil)
+		lastYear := time.Now().AddDate(-1, 0, 0)
+		must.Get(c.db.NewRetentionClock(lastYear, nil).Advance(t.Context(), lastYear))(t)
+		a.record(1, 2*time.Hour, record.Manifest{})
+		a.addFiles(1, "1-audio.ogg", formatVideoName(1))
+		a.work()
+		must.Succeed(t, b.deleteExpired(t.Context()))
+		a.work()
+		b.expectTracks(1, true)
 	})
 }
 
