@@ -99,6 +99,10 @@ func TestNamesAreFoundAsTyped(t *testing.T) {
 				r.Errorf("%q: the administrator's list lacks %s", search, want)
 			}
 		}
+		var others wire.Directory
+		if r.do(alice, http.MethodGet, "/v1/directory?search=an.young@"+domain, nil, &others); len(others.Entries) != 0 {
+			r.Errorf("an address that nobody has finds %+v", others.Entries)
+		}
 		var page wire.Users
 		if r.do(alice, http.MethodGet, "/v1/users?limit=1&search=garcia&after=e0@"+domain, nil, &page); len(page.Users) != 1 || page.Users[0].Name != "José García" {
 			r.Errorf("the second page: %+v", page.Users)

@@ -14,6 +14,10 @@ test.each([
   expect(sortMatches(people, query)[0]?.name).toBe(name);
 });
 
+test('an address is not found inside another', () => {
+  expect(['an.young@example.org', 'ian.young@example.o', '@example.org'].map((query) => sortMatches(people, query).length)).toEqual([0, 1, people.length]);
+});
+
 test('a title is found by its words', () => {
   expect(['equipe 2', 'été équipe', 'equipe 3'].map((query) => matchesQuery('Équipe d’été 2027', query))).toEqual([true, true, false]);
 });

@@ -24,12 +24,15 @@ function pairWords(words: readonly string[], wanted: readonly string[], matches:
   });
 }
 
+/** A whole address is not found inside a longer one, which is someone else's. */
+const matchesAddress = (address: string, word: string): boolean => (/^[^@]+@.*\./.test(word) ? address.startsWith(word) : address.includes(word));
+
 export function rankName({ name, email = '' }: Named, query: string): number {
   const wanted = splitWords(query);
   if (wanted.length === 0) return ranks.substrings;
   const [words, address] = [splitWords(name), foldSpelling(email)];
   const [whole, wholeQuery, typed] = [joinWords(words), joinWords(wanted), query.trim().normalize('NFKC').toLowerCase()];
-  if (!wanted.every((word) => whole.includes(word) || address.includes(word))) return ranks.none;
+  if (!wanted.every((word) => whole.includes(word) || matchesAddress(address, word))) return ranks.none;
   if (typed === email) return ranks.address;
   if (typed === name.toLowerCase()) return ranks.name;
   const hasWords = pairWords(words, wanted, (word, part) => word === part);

@@ -78,7 +78,7 @@ func (q Query) rank(name, email string) int {
 	}
 	words, address := splitWords(name), spelling.Fold(email)
 	whole := joinWords(words)
-	if slices.ContainsFunc(q.words, func(w string) bool { return !strings.Contains(whole, w) && !strings.Contains(address, w) }) {
+	if slices.ContainsFunc(q.words, func(w string) bool { return !strings.Contains(whole, w) && !matchesAddress(address, w) }) {
 		return rankNone
 	}
 	hasWords := q.pairWords(words, func(a, b string) bool { return a == b })
@@ -95,6 +95,14 @@ func (q Query) rank(name, email string) int {
 		return rankPrefixes
 	}
 	return rankSubstrings
+}
+
+// matchesAddress does not find a whole address inside a longer one, which is someone else's.
+func matchesAddress(address, word string) bool {
+	if user, domain, _ := strings.Cut(word, "@"); user != "" && strings.Contains(domain, ".") {
+		return strings.HasPrefix(address, word)
+	}
+	return strings.Contains(address, word)
 }
 
 // pairWords reports whether each word of the query has a word of its own.

@@ -1,9 +1,9 @@
 // Fields that find people in the directory.
 
 import type { ComponentChildren, Ref, VNode } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Person } from '../../../lib/messaging/directory';
-import { omitMatches } from '../../../lib/namesearch';
+import { omitMatches, rankName, ranks } from '../../../lib/namesearch';
 import { Icon } from '../../../ui/components/icon';
 import { m } from '../../../ui/text/messaging';
 import { useMessaging } from '../context';
@@ -22,19 +22,24 @@ interface PersonFieldProps {
 }
 
 export function PersonField({ input, excluded, children, onChoose }: PersonFieldProps): VNode {
-  const [{ query, dismissed }, setState] = useState({ query: '', dismissed: false });
+  const [{ query, dismissed, entered }, setState] = useState<{ query: string; dismissed: boolean; entered?: boolean }>({ query: '', dismissed: false });
   const { people, status } = useDirectorySearch(query);
-  const suggestions = useSuggestions({
-    people: dismissed ? [] : omitMatches(people, query, ({ account }) => excluded.includes(account)),
-    onDismiss: () => setState({ query, dismissed: true }),
-    onChoose(person) {
-      setState({ query: '', dismissed: false });
-      onChoose(person);
-    },
-  });
+  const offered = omitMatches(people, query, ({ account }) => excluded.includes(account));
+  const choosePerson = (person: Person): void => {
+    setState({ query: '', dismissed: false });
+    onChoose(person);
+  };
+  const suggestions = useSuggestions({ people: dismissed ? [] : offered, onDismiss: () => setState({ query, dismissed: true }), onChoose: choosePerson });
+  // Enter before the suggestions have arrived chooses only the owner of the typed address.
+  const addressee = entered ? offered.find((person) => rankName(person, query) === ranks.address) : undefined;
+  useEffect(() => {
+    if (addressee) choosePerson(addressee);
+  }, [addressee]);
   const handleKey = (e: KeyboardEvent): void => {
     // An unfinished query does not submit the form.
-    if (!isComposing(e) && !suggestions.handleKey(e) && e.key === 'Enter' && query !== '') e.preventDefault();
+    if (isComposing(e) || suggestions.handleKey(e) || e.key !== 'Enter' || query === '') return;
+    e.preventDefault();
+    setState({ query, dismissed, entered: true });
   };
   return (
     <div class="field">
