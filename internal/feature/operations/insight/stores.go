@@ -95,7 +95,7 @@ func (s *stores) listFindings(disks []adminops.DiskUse) (findings []health.Fault
 	for i, meter := range s.limited {
 		l, sizes := s.cfg.Limited[i], meter.Get()
 		if kind := classifyUse(sizes[l.Name], sizes[limitKey]); kind != "" {
-			found := fmt.Sprintf("%d of %d MiB are used", sizes[l.Name]>>20, sizes[limitKey]>>20)
+			found := fmt.Sprintf("%.1f of %.1f MiB are used", float64(sizes[l.Name])/(1<<20), float64(sizes[limitKey])/(1<<20))
 			findings = append(findings, health.Fault{Kind: kind, Subject: l.Name, Found: found, Remedy: l.Remedy})
 		}
 	}

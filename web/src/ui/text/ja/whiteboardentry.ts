@@ -4,7 +4,7 @@ export default {
   'board.inUse': 'ホワイトボードに書き込みがあります。',
   'board.open': '開く',
   'board.present': '発表する',
-  'board.presentHelp': 'ホワイトボードを全員の画面に表示できます。録画には含まれません。',
+  'board.presentHelp': 'ホワイトボードを全員の画面に表示できます。録画に含まれるのは発表している間だけです。',
   'board.presenting': '発表中です。全員に同じ範囲が表示されます。',
   'board.presentingRecorded': '全員があなたの表示範囲を見ています。録画にも含まれます。',
   'board.presentingUnrecorded': '全員があなたの表示範囲を見ていますが、録画には含まれません。',
