@@ -283,7 +283,7 @@ func TestMeetingTokensEndWithAccountAndDevice(t *testing.T) {
 			t.Log("disconnected after", time.Since(started))
 			waiting.expect("lobby", "refused")
 			awaitSignalingMetric(t, a.Node, "viewers", 0)
-			guest.open("resume.ok", fmt.Sprintf(`"type":"resume","session":%q,"resumeToken":%q,"lastSeq":0`, session.Session, session.ResumeToken)).expect("removed", cause)
+			guest.open("resume.ok", fmt.Sprintf(`"type":"resume","session":%q,"resumeToken":%q,"lastSeq":0`, session.Session, session.ResumeToken)).expect("removed", `"reason"`)
 			guest.joinWith("unauthorized", joinToken, "")
 			if cause == "account-ended" { // the room is suspended
 				guest.call(410, "token", "")

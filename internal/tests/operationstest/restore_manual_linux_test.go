@@ -289,7 +289,7 @@ func TestBackupsInSeaweedFS(t *testing.T) {
 		case !strings.HasSuffix(r.URL.Path, ".age"):
 		case r.Method == http.MethodPut && r.Header.Get("Content-MD5") == "":
 			unchecked.Store(true)
-		case r.Method == http.MethodGet && stall.CompareAndSwap(true, false):
+		case r.Method == http.MethodGet && stall.Load():
 			w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
 			w.Header().Set("Content-Length", "100000")
 			_, _ = w.Write([]byte("age-encryption.org/v1\n"))
@@ -322,6 +322,7 @@ func TestBackupsInSeaweedFS(t *testing.T) {
 		service := lab.StartProcess(t, nil, lab.Command(t, "identity", "serve", "-data", dir, "-domain", "example.org",
 			"-backup-key", must.Get(age.GenerateX25519Identity())(t).Recipient().String(), "-backup-to", to, "-backup-credentials", credentialsFile, "-backup-every", "2s"))
 		service.AwaitOutput(t, "no response within 5s")
+		stall.Store(false)
 		service.AwaitOutput(t, "backup verified by a test restore")
 	})
 	if unchecked.Load() {
