@@ -13,9 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,21 +24,18 @@ import (
 	"github.com/sotto-edge/sotto/internal/version"
 )
 
-// Renumber copies a binary with another major version, without a build. It returns the copy and its version.
-func Renumber(t testing.TB, binary string, major int) (path, renumbered string) {
+// Renumber links sotto with another major version. It returns the binary and its version.
+func Renumber(t testing.TB, major int) (path, renumbered string) {
 	t.Helper()
-	content := must.Get(os.ReadFile(binary))(t)
-	// The rules of time zones end like versions: ",M11.1.0".
-	matches := slices.DeleteFunc(regexp.MustCompile(regexp.QuoteMeta(version.Number())+"\n").FindAllIndex(content, -1), func(match []int) bool {
-		return bytes.Contains(content[match[0]-3:match[0]], []byte(",M"))
-	})
-	if len(matches) != 1 {
-		t.Fatalf("%s has the file VERSION %d times", binary, len(matches))
+	const module = "github.com/sotto-edge/sotto"
+	_, rest, _ := strings.Cut(version.Number(), ".")
+	path, renumbered = filepath.Join(t.TempDir(), "sotto"), fmt.Sprint(major, ".", rest)
+	build := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w -X "+module+"/internal/version.number="+renumbered, "-o", path, module+"/cmd/sotto")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, out)
 	}
-	content[matches[0][0]] = byte('0' + major)
-	path = filepath.Join(t.TempDir(), "sotto")
-	must.Succeed(t, os.WriteFile(path, content, 0o755))
-	return path, strings.Fields(string(must.Get(exec.Command(path, "version").Output())(t)))[1]
+	return path, renumbered
 }
 
 // Server serves a directory with a feed.

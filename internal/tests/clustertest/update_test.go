@@ -70,6 +70,7 @@ func awaitAdminPage(t *testing.T, n *lab.Node, path, pattern string) {
 
 // A node reports a new version (AU4), and in a container does no more than that.
 func TestUpdateIsReported(t *testing.T) {
+	t.Parallel()
 	feed := startFeed(t)
 	program := lab.WriteFile(t, "sotto", "unused")
 	earlier := feed.Publish(program, "0.0.1")
@@ -99,7 +100,7 @@ func TestUpdateIsReported(t *testing.T) {
 func TestUpdateOfASingleNode(t *testing.T) {
 	suite.Require(t, suite.Operations)
 	feed := startFeed(t)
-	binary, next := releasetest.Renumber(t, lab.Binary(t), 9)
+	binary, next := releasetest.Renumber(t, 9)
 	feed.Publish(binary, "9.9.9")
 	in := startInstallation(t, lab.Config{TOML: feed.TOML(), Services: true, Env: outsideContainer})
 	n, previous := in.Node, readInstalledVersion(t, in.Node)
@@ -168,7 +169,7 @@ func TestUpdateOfACluster(t *testing.T) {
 	for _, n := range cluster.Nodes {
 		awaitAdminPage(t, n, "/metrics", `"upgrade_failed"} 1`)
 	}
-	binary, next := releasetest.Renumber(t, lab.Binary(t), 9)
+	binary, next := releasetest.Renumber(t, 9)
 	feed.Publish(binary, next)
 	ctl(t, first, "update", "check")
 	awaitUpdate(t, first, isRolledOut)

@@ -5,7 +5,6 @@ package installtest
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -49,7 +48,7 @@ func TestPackageUpgradesItself(t *testing.T) {
 	feed.WriteFile("feed.json", []byte("{}"))
 	must.Succeed(t, contains(m.askUpgradeUnit("stage", "0.0.1"), "does not match"))
 
-	binary, next := releasetest.Renumber(t, filepath.Join(unpackTarball(t), "sotto"), 9)
+	binary, next := releasetest.Renumber(t, 9)
 	run(t, "go", "run", "-C", checkout+"/deploy/dist", ".", "-binary", binary, "-key", feed.KeyFile, "-out", feed.Dir)
 	m.run("apt-mark hold sotto; sotto ctl update install")
 	m.await("sotto ctl update", "Failed:", "Held packages")
@@ -95,7 +94,7 @@ func TestBinaryIsVerifiedAndUpgradedByHand(t *testing.T) {
 	verify := "cd /mnt/test\n" + strings.Replace(readBlock(t, "operate/install.md", "verify-client"), "https://meet.example.org", "https://localhost:8443 --ca /var/lib/sotto/tls/cert*", 1)
 	must.Succeed(t, contains(m.run(verify), "paths match"))
 
-	binary, next := releasetest.Renumber(t, shared+"/sotto", 9)
+	binary, next := releasetest.Renumber(t, 9)
 	writeFile(t, shared+"/sotto", replaceIndexPage(t, binary), 0o755)
 	must.Succeed(t, contains(m.run("cd /mnt/test\n"+readBlock(t, "operate/upgrading.md", "/usr/local/bin/sotto")), " to "+next))
 	m.expectFailure(verify, "/sign-in")
