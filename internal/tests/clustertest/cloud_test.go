@@ -99,6 +99,7 @@ func readBalancerSettings(t *testing.T) string {
 }
 
 func TestBalancerSettingsKeepACME(t *testing.T) {
+	t.Parallel()
 	cfg := must.Get(config.Load("cluster.md", []byte(readBalancerSettings(t)+"listen = ':443'\nurl = 'https://meet.sotto-example.org'")))(t)
 	if decision := autocert.Decide(cfg, t.TempDir()); decision.Name == "" {
 		t.Errorf("ACME is off: %s", decision.Reason)
@@ -208,6 +209,7 @@ func TestSetupJoinFindsOwnAddresses(t *testing.T) {
 
 func TestPodFindsExternalIP(t *testing.T) {
 	suite.Require(t, suite.Cluster)
+	t.Parallel()
 	api := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = fmt.Fprintf(w, `{"status": {"addresses": [{"type": "InternalIP", "address": "10.0.0.1"}, {"type": %q, "address": "203.0.113.1"}]}}`, filepath.Base(r.URL.Path))
 	}))

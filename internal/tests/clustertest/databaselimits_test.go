@@ -33,6 +33,7 @@ func TestWrongClockIsAFault(t *testing.T) {
 
 func TestMembersAreComparedWithMaxConnections(t *testing.T) {
 	suite.Require(t, suite.Cluster)
+	t.Parallel()
 	const warning = "max_connections is 300, and 12 busy nodes"
 	cluster := startCluster(t, lab.Config{Nodes: 1})
 	first := cluster.Nodes[0]

@@ -23,6 +23,7 @@ import (
 // One URL works at the inbound service of each node, and the last service is a single point of failure.
 func TestIncomingWebhookAcrossNodes(t *testing.T) {
 	suite.Require(t, suite.Integration)
+	t.Parallel()
 	cluster := startCluster(t, lab.Config{Nodes: 2, Services: true, TOML: "messaging.inbound_listen = ':8448'"})
 	n1 := cluster.Nodes[0]
 	for _, n := range cluster.Nodes {

@@ -21,6 +21,7 @@ import (
 func TestIncomingMailIsPostedOnceAcrossNodes(t *testing.T) {
 	suite.Require(t, suite.Services)
 	suite.RequireTool(t, "swaks")
+	t.Parallel()
 	cluster := startCluster(t, lab.Config{Nodes: 2, Services: true, TOML: "messaging.inbound_smtp_listen = ':25'"})
 	n1 := cluster.Nodes[0]
 	for _, n := range cluster.Nodes {

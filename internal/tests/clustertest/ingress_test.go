@@ -66,6 +66,7 @@ acme = {directory = %q, ca_file = %q}`, name, ca.Directory, roots)))
 // The client that a trusted proxy names has one limit on wrong meeting codes at all nodes.
 func TestForwardedClientCrossesNodes(t *testing.T) {
 	suite.Require(t, suite.Cluster)
+	t.Parallel()
 	cluster := startLoopbackCluster(t, lab.Config{Nodes: 2, TOML: `server = {trusted_proxies = ["127.0.0.0/8"]}`})
 	must.Eventually(t, func() error {
 		if readMetric(t, cluster.Nodes[0], "sotto_cluster_directory_peers") != 1 {
@@ -81,14 +82,14 @@ func TestForwardedClientCrossesNodes(t *testing.T) {
 		must.Succeed(t, resp.Body.Close())
 		return resp.StatusCode
 	}
-	code := `{"code":"` + id.NewCode() + `"}`
-	for i := 0; post(cluster.Nodes[0], "/api/v1/codes", "192.0.2.1", code) != http.StatusTooManyRequests; i++ {
+	newCode := func() string { return `{"code":"` + id.NewCode() + `"}` }
+	for i := 0; post(cluster.Nodes[0], "/api/v1/codes", "192.0.2.1", newCode()) != http.StatusTooManyRequests; i++ {
 		if i == 50 {
 			t.Fatal("wrong meeting codes are not limited")
 		}
 	}
 	for client, want := range map[string]int{"192.0.2.1": http.StatusTooManyRequests, "192.0.2.2": http.StatusNotFound} {
-		if got := post(cluster.Nodes[1], "/api/v1/codes", client, code); got != want {
+		if got := post(cluster.Nodes[1], "/api/v1/codes", client, newCode()); got != want {
 			t.Errorf("%s at the other node: status %d, want %d", client, got, want)
 		}
 	}

@@ -19,6 +19,7 @@ import (
 // Row I10: every node applies a departure, but the space gets one notice and one new key.
 func TestLeaverLeavesOnceInACluster(t *testing.T) {
 	suite.Require(t, suite.Access)
+	t.Parallel()
 	cluster := startCluster(t, lab.Config{Services: true, Nodes: 2})
 	n1, n2 := cluster.Nodes[0], cluster.Nodes[1]
 	must.Succeed(t, lab.WaitForServices(must.Context(t), n1), lab.WaitForServices(must.Context(t), n2))

@@ -268,6 +268,7 @@ func TestMembersRestartFromRememberedPeers(t *testing.T) {
 
 func TestWitnessOnlyNode(t *testing.T) {
 	suite.Require(t, suite.Cluster)
+	t.Parallel()
 	cluster := startCluster(t, lab.Config{Node: map[int]lab.NodeConfig{2: {TOML: "store.database = \"\"\ncluster.witness_only = true"}}})
 	witness := cluster.Nodes[2]
 	for _, n := range cluster.Nodes {

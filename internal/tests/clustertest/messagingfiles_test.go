@@ -38,6 +38,7 @@ func openSpaceOnCluster(t *testing.T, toml string) (*lab.Lab, *messaging.Space) 
 
 func TestClusterWithoutBucketRefusesFiles(t *testing.T) {
 	suite.Require(t, suite.Messaging)
+	t.Parallel()
 	cluster, space := openSpaceOnCluster(t, "")
 	node := cluster.Nodes[0]
 	if out, err := node.Run(must.Context(t), "doctor", "--config", node.ConfigFile); !strings.Contains(out, "set messaging.files_bucket") {

@@ -186,6 +186,7 @@ func recordBriefly(t *testing.T, cluster *lab.Lab, entry *lab.Node) *lab.Node {
 
 func TestSingleNodeOutsideRegionRefusesMeetings(t *testing.T) {
 	suite.Require(t, suite.Cluster)
+	t.Parallel()
 	single := startLab(t, lab.Config{Services: true, TOML: "cluster.region = 'us'"})
 	n := single.Nodes[0]
 	must.Succeed(t, lab.WaitForServices(must.Context(t), n))

@@ -21,6 +21,7 @@ import (
 
 func TestTLSSessionsResumeOnOtherNodes(t *testing.T) {
 	suite.Require(t, suite.Cluster)
+	t.Parallel()
 	cluster := startCluster(t, lab.Config{Nodes: 2})
 	must.Eventually(t, func() error {
 		cfg := cluster.TLS.Clone()

@@ -17,6 +17,7 @@ import (
 // Only the node with the meeting knows of its fallback, and the page before the meeting may ask any node.
 func TestEveryNodeDescribesAFallback(t *testing.T) {
 	suite.Require(t, suite.Cluster)
+	t.Parallel()
 	cluster := startCluster(t, lab.Config{Nodes: 2, TOML: "cluster.placement = 'entry'"})
 	m := openMeeting(t, cluster)
 	checkNodes := func(want ...wire.FallbackKind) {

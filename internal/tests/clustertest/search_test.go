@@ -21,6 +21,7 @@ import (
 // A client of one node finds its messages through the content process of another.
 func TestSearchAcrossNodes(t *testing.T) {
 	suite.Require(t, suite.Messaging)
+	t.Parallel()
 	cluster := startCluster(t, lab.Config{Services: true})
 	n1, n2 := cluster.Nodes[0], cluster.Nodes[1]
 	for _, n := range cluster.Nodes {

@@ -260,6 +260,7 @@ func TestServicesGrowFromSQLiteAndSurviveKill(t *testing.T) {
 // service. Sealing one node seals all.
 func TestServicesRefuseSecondInstanceAndSealTogether(t *testing.T) {
 	suite.Require(t, suite.Cluster)
+	t.Parallel()
 	cluster := startCluster(t, lab.Config{Nodes: 2, Services: true})
 	n1, n2 := cluster.Nodes[0], cluster.Nodes[1]
 	must.Succeed(t, lab.WaitForServices(must.Context(t), n2))

@@ -51,6 +51,7 @@ func registerScript(t *testing.T, a *siptest.Appliance, account, transport strin
 
 // C13: a phone with an old password affects no other, and its block can be seen and lifted.
 func TestOldPasswordBlocksOnlyItsAccount(t *testing.T) {
+	t.Parallel()
 	a := siptest.StartAppliance(t, "")
 	m := a.NewMeeting(t)
 	for _, name := range []string{"stale", "desk", "new"} {
@@ -144,6 +145,7 @@ func TestOfficeOf200Phones(t *testing.T) {
 
 // TR8: encryption can be required of accounts and of direct callers.
 func TestEncryptionCanBeRequired(t *testing.T) {
+	t.Parallel()
 	a := startAppliance(t, "")
 	m := a.NewMeeting(t)
 	putAccount(t, a, store.Account{Username: "desk", Password: password})

@@ -142,6 +142,7 @@ func TestAsteriskAsInTheManual(t *testing.T) {
 
 // Only a PBX learns who calls, and only in calls that stay in the office or need help.
 func TestCallerIdentityAtTrunks(t *testing.T) {
+	t.Parallel()
 	c := startCompany(t)
 	c.SIP = c.AddGateway(t, "").SIP
 	trunk, dana := c.addCarrier(), c.addPhone("desk", c.addUser("dana", "301"))

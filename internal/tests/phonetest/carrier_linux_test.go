@@ -117,6 +117,7 @@ func TestOutsideCallsOfOffice(t *testing.T) {
 }
 
 func TestCallerIDOfTransfersAndEmergencyCalls(t *testing.T) {
+	t.Parallel()
 	c := startCompany(t)
 	c.SIP = c.AddGateway(t, "").SIP
 	carrier, desk := c.addCarrier(), c.addPhone("desk", c.addUser("ann", "201 number="+annNumber))

@@ -33,6 +33,7 @@ func TestDeskPhoneRingsAfterRestart(t *testing.T) {
 // C13: a terminator or the prefix for outside lines does not change what a phone has dialed.
 func TestDeskPhoneDialStrings(t *testing.T) {
 	suite.Require(t, suite.SIP)
+	t.Parallel()
 	c := &company{Appliance: siptest.StartAppliance(t, ""), t: t}
 	carrier, lobby := c.addCarrier(), c.addPhone("lobby", "")
 	c.ctl("sip calling set phonesDialOut=true outsidePrefix=9 emergencyTrunks=carrier emergencyCallback="+dialInNumber, ".")

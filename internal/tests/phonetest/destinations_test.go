@@ -49,6 +49,7 @@ func awaitDialOut(t *testing.T, a *siptest.Appliance) {
 
 // A11: each failure reaches the host with its own cause.
 func TestDialOutCauses(t *testing.T) {
+	t.Parallel()
 	a := siptest.StartAppliance(t, "")
 	putAccount(t, a, store.Account{Username: "desk", Password: password})
 	pbx := startPBX(t, a)
@@ -125,6 +126,7 @@ func TestPostDialDigits(t *testing.T) {
 
 // A11: a SIP address is called only as far as the policy allows.
 func TestDialSIPAddress(t *testing.T) {
+	t.Parallel()
 	a := startAppliance(t, "")
 	m := a.NewMeeting(t)
 	host := a.JoinAsHost(t, m, client.E2EEPreferred)

@@ -262,6 +262,7 @@ func TestUnauthenticatedCallers(t *testing.T) {
 }
 
 func TestDirectDialOff(t *testing.T) {
+	t.Parallel()
 	a := startAppliance(t, "direct_dial = false\n")
 	siptest.StartPhone(t, siptest.PhoneConfig{}).CallRefused(t, a.NewMeeting(t).URI, 403)
 }

@@ -115,6 +115,7 @@ func TestDialOut(t *testing.T) {
 
 // A11, FR1: a premium number and a burst of calls are blocked, and each raises an alert.
 func TestFraudIsBlockedAndReported(t *testing.T) {
+	t.Parallel()
 	var mu sync.Mutex
 	var webhooks []string
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -72,6 +72,7 @@ func TestEmergencyCallDuringDatabaseOutage(t *testing.T) {
 
 // C13: an account, but no trunk, reaches emergency services by an RFC 5031 URN.
 func TestEmergencyServiceURN(t *testing.T) {
+	t.Parallel()
 	c := startCompany(t)
 	c.SIP = c.AddGateway(t, "").SIP
 	carrier, lobby := c.addCarrier(), c.addPhone("lobby", "")
@@ -92,6 +93,7 @@ func TestEmergencyServiceURN(t *testing.T) {
 
 // C13: a pattern reaches a carrier's service numbers, but not the emergency numbers among them.
 func TestServiceNumbers(t *testing.T) {
+	t.Parallel()
 	c := startCompany(t)
 	c.SIP = c.AddGateway(t, "").SIP
 	carrier, lobby := c.addCarrier(), c.addPhone("lobby", "")

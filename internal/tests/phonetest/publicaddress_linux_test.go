@@ -44,6 +44,7 @@ func TestGatewayAdvertisesPublicAddressOfMedia(t *testing.T) {
 
 func TestShorterRetentionCountsCallRecords(t *testing.T) {
 	suite.Require(t, suite.SIP)
+	t.Parallel()
 	a := siptest.StartAppliance(t, "")
 	call := a.NewScript(t, a.NewMeeting(t).Code, "tcp")
 	call.Expect(t, 200, "INVITE", call.SDP("sendrecv"))

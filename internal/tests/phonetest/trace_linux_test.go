@@ -50,6 +50,7 @@ func TestTrace(t *testing.T) {
 
 // sipsak cannot answer a SHA-256 challenge, and a carrier refuses the trunk's password.
 func TestFailedRegistrationsAreExplained(t *testing.T) {
+	t.Parallel()
 	a := startAppliance(t, "")
 	putAccount(t, a, store.Account{Username: "desk", Password: password})
 	carrier := siptest.StartProxy(t, siptest.CarrierAddress, siptest.Certificate{}, strictCarrier)

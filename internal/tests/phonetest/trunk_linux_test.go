@@ -74,6 +74,7 @@ const strictCarrier = `request_route {
 // A11: the requests of each key and preset, as Kamailio receives them. Over
 // TLS it demands a client certificate.
 func TestTrunkKeysAndPresets(t *testing.T) {
+	t.Parallel()
 	a := startAppliance(t, `contact_host = "localhost"`)
 	carrier := siptest.StartProxy(t, "127.0.0.1", a.Certificate, strictCarrier)
 	tlsHost := strings.Replace(carrier.TLSAddress, "127.0.0.1", "localhost", 1)
@@ -113,7 +114,7 @@ func TestTrunkKeysAndPresets(t *testing.T) {
 		name := strings.Fields(tt.args)[0]
 		t.Run(name, func(t *testing.T) {
 			start := len(carrier.Output())
-			if output := must.Get(runTrunksSet(t, a, tt.args, "callerId=+81398765432"))(t); strings.Contains(tt.args, "--preset") {
+			if output := must.Get(runTrunksSet(t, a, tt.args, "callerId=+81398765432"))(t); strings.Contains(tt.args, "--preset") && name != "asterisk" {
 				checkContains(t, output, "untested against the real service")
 			}
 			awaitTrunkReady(t, a, name, tt.registers)
@@ -133,7 +134,7 @@ func TestTrunkKeysAndPresets(t *testing.T) {
 		_, err := runTrunksSet(t, a, args+plain)
 		checkContains(t, fmt.Sprint(err), want)
 	}
-	if list := must.Get(a.Ctl(t.Context(), "sip", "trunks", "presets"))(t); strings.Count(list, "untested") != 7 {
+	if list := must.Get(a.Ctl(t.Context(), "sip", "trunks", "presets"))(t); strings.Count(list, "untested") != 6 {
 		t.Errorf("presets:\n%s", list)
 	}
 }
@@ -203,6 +204,7 @@ func TestFirstCallAfterRegistrarLoss(t *testing.T) {
 
 func TestEachTrunkVerifiesWithItsOwnCA(t *testing.T) {
 	suite.Require(t, suite.SIP)
+	t.Parallel()
 	a := startAppliance(t, "")
 	carrier := siptest.StartProxy(t, "127.0.0.1", a.Certificate, strictCarrier)
 	keys := " transport=tls username=a passwordFile=/dev/stdin address=" + siptest.NameLoopback(carrier.TLSAddress) + " caFile="
@@ -243,6 +245,7 @@ func runSipsak(t *testing.T, args string) (string, error) {
 
 // Kamailio's dispatcher starts with the gateway marked down, and sipsak registers as the PBX.
 func TestPBXWithOnlyAPassword(t *testing.T) {
+	t.Parallel()
 	a := startAppliance(t, "")
 	pbx := siptest.StartProxy(t, siptest.CarrierAddress, siptest.Certificate{}, fmt.Sprintf(`loadmodule "dispatcher.so"
 modparam("dispatcher", "list_file", %q)

@@ -16,6 +16,7 @@ import (
 // AD4: an answered call is counted when it ends.
 func TestCallInUsageReport(t *testing.T) {
 	suite.Require(t, suite.SIP)
+	t.Parallel()
 	a := startAppliance(t, "")
 	siptest.StartPhone(t, siptest.PhoneConfig{}).Call(t, a.NewMeeting(t).URI)
 	awaitLiveCall(t, a, "meeting")
