@@ -150,7 +150,9 @@ var S = class {
 	}
 	async downloadRecording(n) {
 		let { path: r, fileKey: i } = x(n), a = await this.#r(`${r}/video`, {});
-		return a.ok || await C(a), e(await a.blob(), i).catch(() => {
+		return a.ok || await C(a), e(await a.blob().catch(() => {
+			throw new t("unavailable", "the download was interrupted");
+		}), i).catch(() => {
 			throw new t("damaged", "the video is damaged, or the key is wrong");
 		});
 	}

@@ -213,35 +213,35 @@ function b(e, t) {
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function x(e) {
+function re(e) {
 	return y(b(e.length, 2), e);
 }
-function S(e, t) {
+function x(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function C(e) {
+function S(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function w(e) {
+function C(e) {
 	try {
 		let t = atob(e.replaceAll("-", "+").replaceAll("_", "/")), n = new Uint8Array(t.length);
 		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
 		return n;
 	} catch {
-		throw T();
+		throw w();
 	}
 }
-function re(e) {
+function ie(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function ie(e) {
+async function ae(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var T = () => new l("sealed", "malformed message"), E = class {
+var w = () => new l("sealed", "malformed message"), T = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -251,28 +251,28 @@ var T = () => new l("sealed", "malformed message"), E = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw T();
+		if (e > this.left) throw w();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw T();
+		if (!Number.isSafeInteger(t)) throw w();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw T();
+		if (this.left > 0) throw w();
 	}
-}, ae = [
+}, oe = [
 	"session",
 	"outbox",
 	"cache",
 	"callChats"
-], oe = (e) => e === "trust" || e === "lock" || e === "outbox", se = (e) => `encrypted ${e}`;
-async function ce(e, t, n) {
-	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: C(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
+], se = (e) => e === "trust" || e === "lock" || e === "outbox", ce = (e) => `encrypted ${e}`;
+async function le(e, t, n) {
+	let r = [], i = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: r.push(t) - 1 } : t instanceof Uint8Array || t instanceof ArrayBuffer ? { $bytes: S(new Uint8Array(t)) } : t), a = n ?? await crypto.subtle.generateKey({
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]), o = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
@@ -287,64 +287,64 @@ async function ce(e, t, n) {
 		}, a, v(i))
 	};
 }
-async function le(e, { iv: t, data: n, keys: r }, i) {
+async function ue(e, { iv: t, data: n, keys: r }, i) {
 	if (!i) return;
 	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
 		name: "AES-GCM",
 		iv: t,
 		additionalData: v(e)
 	}, i, n));
-	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? w(t.$bytes) : t);
+	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? r[t.$key] : typeof t?.$bytes == "string" ? C(t.$bytes) : t);
 }
-function ue(e, t) {
-	let n = async (e) => ae.includes(e) ? t?.() : void 0;
+function de(e, t) {
+	let n = async (e) => oe.includes(e) ? t?.() : void 0;
 	async function r(t) {
 		let r = await n(t), i = await e.get(t);
-		if (oe(t) && !r) return i;
-		i !== void 0 && await e.move(t, se(t), await ce(t, i, r)).catch(() => void 0);
-		let a = await e.get(se(t));
-		return a ? le(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
+		if (se(t) && !r) return i;
+		i !== void 0 && await e.move(t, ce(t), await le(t, i, r)).catch(() => void 0);
+		let a = await e.get(ce(t));
+		return a ? ue(t, a, a.key ?? r ?? await n(t)).catch(() => void 0) : i && e.get(t);
 	}
 	return {
 		get: (e) => r(e),
 		put: async (t, r) => {
 			let i = await n(t);
-			return oe(t) && !i ? e.write(t, r, [se(t)]) : e.write(se(t), await ce(t, r, i), [t]);
+			return se(t) && !i ? e.write(t, r, [ce(t)]) : e.write(ce(t), await le(t, r, i), [t]);
 		},
-		delete: (t) => e.write(t, void 0, [t, se(t)])
+		delete: (t) => e.write(t, void 0, [t, ce(t)])
 	};
 }
 // src/lib/account/vault.ts
-var de = "account", fe = 1e4;
-async function pe(e = "sotto", t) {
+var fe = "account", pe = 1e4;
+async function me(e = "sotto", t) {
 	try {
-		return _e(ue(ge(await me(e)), t));
+		return ve(de(_e(await he(e)), t));
 	} catch {
-		return ve();
+		return ye();
 	}
 }
-function me(e) {
-	let t = indexedDB.open(e, 1);
-	return t.onupgradeneeded = () => t.result.createObjectStore(de), he(t);
-}
 function he(e) {
-	return new Promise((t, n) => {
-		setTimeout(n, fe, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
-	});
+	let t = indexedDB.open(e, 1);
+	return t.onupgradeneeded = () => t.result.createObjectStore(fe), ge(t);
 }
 function ge(e) {
+	return new Promise((t, n) => {
+		setTimeout(n, pe, "timeout"), e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
+	});
+}
+function _e(e) {
 	let t = Promise.resolve(e), n = 0, r = (r) => {
 		if (Date.now() < n) return Promise.reject(new l("browser_storage", "timeout"));
 		let i = t;
-		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => me(e.name))), t.then(r))).catch((e) => {
-			throw e === "timeout" && (n = Date.now() + 3 * fe), new l("browser_storage", String(e));
+		return i.then(r).catch(() => (t === i && (t = i.then((e) => e.close(), () => void 0).then(() => he(e.name))), t.then(r))).catch((e) => {
+			throw e === "timeout" && (n = Date.now() + 3 * pe), new l("browser_storage", String(e));
 		});
 	}, i = (e) => r((t) => new Promise((n, r) => {
-		let i = t.transaction(de, "readwrite", { durability: "strict" });
-		e(i.objectStore(de)), setTimeout(r, fe, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+		let i = t.transaction(fe, "readwrite", { durability: "strict" });
+		e(i.objectStore(fe)), setTimeout(r, pe, "timeout"), i.oncomplete = () => n(), i.onabort = () => r(i.error);
 	}));
 	return {
-		get: (e) => r((t) => he(t.transaction(de).objectStore(de).get(e))),
+		get: (e) => r((t) => ge(t.transaction(fe).objectStore(fe).get(e))),
 		write: (e, t, n) => i((r) => {
 			t !== void 0 && r.put(t, e);
 			for (let e of n) r.delete(e);
@@ -357,8 +357,8 @@ function ge(e) {
 		})
 	};
 }
-function _e(e) {
-	let t = ve();
+function ve(e) {
+	let t = ye();
 	return {
 		get: async (n) => await t.get(n) ?? e.get(n),
 		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
@@ -367,7 +367,7 @@ function _e(e) {
 		}
 	};
 }
-function ve() {
+function ye() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -380,7 +380,7 @@ function ve() {
 	};
 }
 // src/lib/storage.ts
-function ye(e) {
+function be(e) {
 	try {
 		return e();
 	} catch {
@@ -389,42 +389,42 @@ function ye(e) {
 }
 Promise.resolve();
 // src/lib/meeting/look.ts
-var be = {
+var xe = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
-}, xe = "sotto.";
-function Se(e) {
-	return ye(() => localStorage.getItem(xe + e)) ?? null;
+}, Se = "sotto.";
+function Ce(e) {
+	return be(() => localStorage.getItem(Se + e)) ?? null;
 }
-function Ce(e, t) {
-	ye(() => t === "" ? localStorage.removeItem(xe + e) : localStorage.setItem(xe + e, t));
+function we(e, t) {
+	be(() => t === "" ? localStorage.removeItem(Se + e) : localStorage.setItem(Se + e, t));
 }
-function we(e) {
-	return ye(() => sessionStorage.getItem(xe + e)) ?? "";
+function Te(e) {
+	return be(() => sessionStorage.getItem(Se + e)) ?? "";
 }
-var Te = /* @__PURE__ */ new Map();
-function Ee(e) {
-	return Te.get(e) ?? Se(e) ?? "";
+var Ee = /* @__PURE__ */ new Map();
+function De(e) {
+	return Ee.get(e) ?? Ce(e) ?? "";
 }
-function De(e, t) {
-	Ce(e, t), (Se(e) ?? "") === t ? Te.delete(e) : Te.set(e, t);
+function Oe(e, t) {
+	we(e, t), (Ce(e) ?? "") === t ? Ee.delete(e) : Ee.set(e, t);
 }
 // src/lib/meeting/entry.ts
-function Oe(e) {
+function ke(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
 // src/lib/trace.ts
-var ke = 400, Ae = [];
-function D(e, t) {
-	Ae.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Ae.length > ke && Ae.splice(0, Ae.length - ke);
+var Ae = 400, je = [];
+function E(e, t) {
+	je.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), je.length > Ae && je.splice(0, je.length - Ae);
 }
 // src/lib/meeting/interruption.ts
-var je = 3e3, Me = 1e3;
-function Ne(e, t, n) {
+var Me = 3e3, Ne = 1e3;
+function Pe(e, t, n) {
 	let [r, i] = [-Infinity, Infinity], a, o = () => {
-		clearTimeout(a), document.hidden ? i = Date.now() : r > i - je && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), Me));
+		clearTimeout(a), document.hidden ? i = Date.now() : r > i - Me && matchMedia("(pointer: coarse)").matches && (a = setTimeout(() => e.muted && n(), Ne));
 	};
 	return e.onmute = e.onunmute = () => {
 		r = e.muted ? Date.now() : -Infinity, t();
@@ -433,18 +433,19 @@ function Ne(e, t, n) {
 	};
 }
 // src/lib/meeting/media.ts
-var Pe = class extends Error {
+var Fe = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, Fe = /* @__PURE__ */ new WeakSet(), Ie = class {
+}, Ie = /* @__PURE__ */ new WeakSet(), Le = class {
 	unwatch = /* @__PURE__ */ new Map();
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
 	ended;
 	effects;
 	closings = 0;
+	nextScreen = null;
 	onInterruption;
 	onStall;
 	constructor(e, t) {
@@ -463,18 +464,18 @@ var Pe = class extends Error {
 		return this.opened.get("camera")?.device.getSettings().facingMode === "environment";
 	}
 	async findOtherCamera() {
-		let e = (await We()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
+		let e = (await Ge()).filter((e) => e.kind === "videoinput"), t = e.findIndex((e) => e.deviceId === this.device("camera")), n = this.usesRearCamera() ? "user" : "environment", r = e.find((e) => e.getCapabilities?.().facingMode?.includes(n)) ?? e[(t + 1) % e.length];
 		return r && r !== e[t] ? r.deviceId : "";
 	}
 	async open(e, t = !1) {
 		let n = this.begin(e), { device: r, problem: i } = await this.acquireDevice(e, t, n);
-		e === "camera" && await Ge(r);
+		e === "camera" && await Ke(r);
 		let a = await this.applyEffects(e, r, n);
-		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && Fe.has(r) && this.unwatch.set(e, Ne(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
+		return e === "camera" && (a.track.contentHint ||= "motion"), this.keep(e, a, n), !n.aborted && Ie.has(r) && this.unwatch.set(e, Pe(r, () => this.onInterruption?.(e), () => this.onStall?.(e))), n.aborted ? "" : i;
 	}
 	async openScreen() {
-		let e = this.begin("screen"), t = await this.acquireScreen(), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new Pe("missing", "screen");
+		let e = this.begin("screen"), t = this.nextScreen ? new MediaStream([this.nextScreen]) : await this.acquireScreen(), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
+		if (!n) throw new Fe("missing", "screen");
 		n.contentHint ||= "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -485,7 +486,7 @@ var Pe = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && Le(t);
+		this.opened.delete(e), this.unwatch.get(e)?.(), this.unwatch.delete(e), t && Re(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -496,7 +497,7 @@ var Pe = class extends Error {
 		for (let e of [...this.opened.keys()]) this.close(e);
 	}
 	acquireScreen() {
-		return Be(() => navigator.mediaDevices.getDisplayMedia({
+		return Ve(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
@@ -506,7 +507,7 @@ var Pe = class extends Error {
 	}
 	async applyEffects(e, t, n) {
 		let { effects: r } = this;
-		return e === "camera" && r && Re() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
+		return e === "camera" && r && ze() ? this.awaitEffect(t, n, () => r.hideBackground(t, n)) : {
 			track: t,
 			device: t,
 			...e === "microphone" && await r?.processMicrophone(t, n)
@@ -514,11 +515,11 @@ var Pe = class extends Error {
 	}
 	async acquireDevice(e, t, n) {
 		let r = this.device(e);
-		(t && r === Ee(e) || this.isInterrupted(e)) && this.close(e);
+		(t && r === De(e) || this.isInterrupted(e)) && this.close(e);
 		let i;
 		for (let t of /* @__PURE__ */ new Set([
-			Ee(e),
-			r || Ee(e),
+			De(e),
+			r || De(e),
 			""
 		])) try {
 			return {
@@ -526,17 +527,17 @@ var Pe = class extends Error {
 				problem: i?.problem ?? ""
 			};
 		} catch (e) {
-			if (!(e instanceof Pe) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
+			if (!(e instanceof Fe) || n.aborted || e.problem !== "missing" && e.problem !== "busy" && (!r || t === r)) throw e;
 			i?.problem !== "busy" && (i = e);
 		}
 		throw i;
 	}
 	async requestOrSwapDevice(e, t, n) {
 		try {
-			return await ze(e, t);
+			return await Be(e, t);
 		} catch (r) {
-			if (!(r instanceof Pe) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
-			return this.close(e), ze(e, t);
+			if (!(r instanceof Fe) || r.problem !== "busy" || !this.opened.has(e) || n.aborted) throw r;
+			return this.close(e), Be(e, t);
 		}
 	}
 	begin(e) {
@@ -544,10 +545,10 @@ var Pe = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return Le(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return Re(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
-		D("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+		E("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
 			this.opened.get(e) === t && (this.close(e), this.opening.has(e) || this.ended(e));
 		};
 	}
@@ -566,17 +567,17 @@ var Pe = class extends Error {
 		try {
 			return await Promise.race([i, a]);
 		} catch (t) {
-			throw e.stop(), new Pe("blur", t);
+			throw e.stop(), new Fe("blur", t);
 		}
 	}
 };
-function Le({ track: e, device: t, stop: n }) {
+function Re({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function Re() {
-	return Ee("blur") === "on";
+function ze() {
+	return De("blur") === "on";
 }
-async function ze(e, t) {
+async function Be(e, t) {
 	let n = t ? { deviceId: { exact: t } } : {}, r = e === "microphone" ? { audio: {
 		...n,
 		echoCancellation: !0,
@@ -587,26 +588,26 @@ async function ze(e, t) {
 		width: { ideal: 1280 },
 		height: { ideal: 720 },
 		frameRate: { ideal: 30 }
-	} }, [i] = (await Be(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
-	if (!i) throw new Pe("missing", e);
-	return Fe.add(i), i;
+	} }, [i] = (await Ve(() => navigator.mediaDevices.getUserMedia(r))).getTracks();
+	if (!i) throw new Fe("missing", e);
+	return Ie.add(i), i;
 }
-async function Be(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new Pe("insecure", "no secure context");
+async function Ve(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new Fe("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e?.name ?? "";
-		throw D("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Pe("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Pe("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Pe("missing", e) : new Pe("busy", e);
+		throw E("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Fe("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Fe("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Fe("missing", e) : new Fe("busy", e);
 	}
 }
-function Ve() {
+function He() {
 	return "userAgentData" in navigator || /Chrom/.test(navigator.userAgent) ? "chromium" : /Firefox/.test(navigator.userAgent) ? "firefox" : "safari";
 }
-function He() {
+function Ue() {
 	return "setSinkId" in HTMLMediaElement.prototype;
 }
-async function Ue() {
+async function We() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -616,16 +617,16 @@ async function Ue() {
 		videoinput: e.camera,
 		audiooutput: e.speaker
 	};
-	for (let e of await We()) t[e.kind].push({
+	for (let e of await Ge()) t[e.kind].push({
 		id: e.deviceId,
 		label: e.label
 	});
 	return e;
 }
-async function We() {
+async function Ge() {
 	return (await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? []).filter((e) => e.deviceId);
 }
-async function Ge(e) {
+async function Ke(e) {
 	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
 	if (r !== "crop-and-scale" || n > t) return;
 	let { width: i, height: a } = e.getCapabilities();
@@ -635,10 +636,10 @@ async function Ge(e) {
 		width: { ideal: 720 },
 		height: { ideal: 1280 }
 	};
-	await e.applyConstraints(o).catch((e) => D("camera stays cropped", String(e)));
+	await e.applyConstraints(o).catch((e) => E("camera stays cropped", String(e)));
 }
 // src/lib/meeting/permissions.ts
-var Ke = {
+var qe = {
 	publish: [
 		"microphone",
 		"camera",
@@ -650,11 +651,11 @@ var Ke = {
 	readChat: !0,
 	data: !0
 };
-function qe(e) {
+function Je(e) {
 	try {
 		let t = atob((e.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/")), { iss: n, room: r, name: i, permissions: a } = JSON.parse(new TextDecoder().decode(Uint8Array.from(t, (e) => e.charCodeAt(0))));
 		if (typeof n != "string" || !n.startsWith("ak_") || typeof r != "string") return null;
-		let o = a ?? Ke;
+		let o = a ?? qe;
 		return {
 			room: r,
 			name: typeof i == "string" ? i : "",
@@ -668,13 +669,13 @@ function qe(e) {
 		return null;
 	}
 }
-function Je({ application: e }, t) {
+function Ye({ application: e }, t) {
 	if (!e) return !0;
 	let { permissions: n } = e;
 	return !!(t === "subscribe" || t === "chat" || t === "readChat" ? n[t] : n.publish?.includes(t));
 }
 // src/lib/meeting/screencodec.ts
-var Ye = 4, Xe = () => we("av1Test") === "passed", Ze = () => Xe() && navigator.hardwareConcurrency >= Ye, Qe = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), $e = 5e3, et = class {
+var Xe = 4, Ze = () => Te("av1Test") === "passed", Qe = () => Ze() && navigator.hardwareConcurrency >= Xe, $e = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), et = 5e3, tt = class {
 	store;
 	media;
 	failed;
@@ -692,7 +693,7 @@ var Ye = 4, Xe = () => we("av1Test") === "passed", Ze = () => Xe() && navigator.
 	chains = /* @__PURE__ */ new Map();
 	constructor(e, t, n) {
 		this.store = e, this.media = t, this.codec = n.codec, this.scalability = n.scalability, this.failed = n.failed, this.fellBack = n.fellBack, this.refused = n.refused, t.onInterruption = (e) => void this.after(e, () => this.reportInterruption(e)), t.onStall = (t) => void (e.get().own[t].on && this.set(t, !0)), e.subscribe((e) => {
-			this.sharesAV1 && !Qe(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
+			this.sharesAV1 && !$e(e) && (this.sharesAV1 = !1, this.after("screen", () => this.republish("screen")));
 		});
 	}
 	async publications() {
@@ -704,10 +705,10 @@ var Ye = 4, Xe = () => we("av1Test") === "passed", Ze = () => Xe() && navigator.
 			...this.video("camera"),
 			muted: !e.camera.on
 		}];
-		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Je(this.store.get(), e));
+		return this.media.track("screen") && t.push(this.video("screen")), this.media.track("screen-audio") && t.push({ source: "screen-audio" }), t.filter(({ source: e }) => Ye(this.store.get(), e));
 	}
 	applyToken(e) {
-		let t = qe(e);
+		let t = Je(e);
 		(t || this.store.get().application) && this.store.dispatch({
 			type: "application",
 			claims: t
@@ -716,7 +717,7 @@ var Ye = 4, Xe = () => we("av1Test") === "passed", Ze = () => Xe() && navigator.
 			"microphone",
 			"camera",
 			"screen"
-		]) Je(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
+		]) Ye(this.store.get(), e) || (this.set(e, !1), this.after(e, async () => this.media.close(e)));
 	}
 	attach(e, t, n) {
 		this.session = e, this.ids.clear(), this.told.clear();
@@ -752,15 +753,15 @@ var Ye = 4, Xe = () => we("av1Test") === "passed", Ze = () => Xe() && navigator.
 		}]));
 	}
 	set(e, t) {
-		return t && !Je(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
+		return t && !Ye(this.store.get(), e) ? Promise.resolve() : (this.own(e, t ? {
 			on: t,
 			problem: ""
 		} : { on: t }), this.obey(e), e === "camera" && !t && this.media.giveUp(e), t && e !== "screen" && this.media.isInterrupted(e) && this.reopen(e), this.settle(e));
 	}
 	async selectDevice(e, t) {
-		let n = Ee(e);
-		De(e, t), await this.reopen(e, { revert: () => {
-			Ee(e) === t && De(e, n);
+		let n = De(e);
+		Oe(e, t), await this.reopen(e, { revert: () => {
+			De(e) === t && Oe(e, n);
 		} });
 	}
 	reopen(e, t) {
@@ -774,7 +775,7 @@ var Ye = 4, Xe = () => we("av1Test") === "passed", Ze = () => Xe() && navigator.
 			this.ids.delete(e), t && this.session?.unpublish([t]).catch(() => void 0);
 			return;
 		}
-		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > $e;
+		let t = e === "microphone" && this.store.get().own.microphone.on && performance.now() - this.microphoneReplacedAt > et;
 		t && (this.microphoneReplacedAt = performance.now()), await this.set(e, t);
 	}
 	stopUnencryptable(e) {
@@ -815,15 +816,15 @@ var Ye = 4, Xe = () => we("av1Test") === "passed", Ze = () => Xe() && navigator.
 	}
 	async startScreen() {
 		if (!this.media.track("screen") && !await this.open("screen") || !this.session || this.ids.has("screen")) return;
-		this.sharesAV1 = !this.codec && Ze() && Qe(this.store.get());
+		this.sharesAV1 = !this.codec && Qe() && $e(this.store.get());
 		let e = [this.video("screen")];
-		this.media.track("screen-audio") && Je(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
+		this.media.track("screen-audio") && Ye(this.store.get(), "screen-audio") && e.push({ source: "screen-audio" }), await this.publish(e), this.ids.has("screen") || (this.own("screen", { on: !1 }), await this.stopScreen());
 	}
 	async stopScreen() {
 		this.media.close("screen"), this.media.close("screen-audio");
 		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
 		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => D("unpublish", u(e).code));
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => E("unpublish", u(e).code));
 	}
 	async tell(e, t) {
 		let n = this.session;
@@ -864,7 +865,7 @@ var Ye = 4, Xe = () => we("av1Test") === "passed", Ze = () => Xe() && navigator.
 			}
 			return this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof Pe ? t.problem : "busy";
+			let n = t instanceof Fe ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -887,34 +888,34 @@ var Ye = 4, Xe = () => we("av1Test") === "passed", Ze = () => Xe() && navigator.
 		});
 	}
 	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => D(e, String(t)));
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => E(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, tt = /* @__PURE__ */ new WeakMap(), nt = {
+}, nt = /* @__PURE__ */ new WeakMap(), rt = {
 	width: 1280,
 	height: 720
-}, rt = [
+}, it = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function it(e) {
+function at(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function at(e, t, n, r = t, i = Infinity) {
-	if (e === "screen") return ot(t, r, i);
-	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : nt, s = Math.min(t, rt.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
+function ot(e, t, n, r = t, i = Infinity) {
+	if (e === "screen") return st(t, r, i);
+	let { width: a, height: o } = n.width > 0 && n.height > 0 ? n : rt, s = Math.min(t, it.find(([e]) => a * o >= e)[1]), c = Math.min(a, o);
 	return Array.from({ length: t }, (e, t) => {
 		let n = 2 ** Math.max(0, s - 1 - t);
 		return {
 			active: t < Math.min(s, Math.max(r, 1)),
 			scaleResolutionDownBy: n,
-			maxBitrate: Math.min(it(c / n), i),
+			maxBitrate: Math.min(at(c / n), i),
 			...t > 0 && { scalabilityMode: "L1T1" }
 		};
 	});
 }
-function ot(e, t, n) {
+function st(e, t, n) {
 	let r = {
 		active: !0,
 		scaleResolutionDownBy: 1,
@@ -933,7 +934,7 @@ function ot(e, t, n) {
 		}
 	}));
 }
-function st(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
+function ct(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
 	let { frameWidth: r, frameHeight: i, qualityLimitationReason: a } = [...e].find((e) => e.type === "outbound-rtp" && e.rid === t) ?? {};
 	return a === "cpu" && r && i ? {
 		width: r * n,
@@ -941,54 +942,54 @@ function st(e, { rid: t, scaleResolutionDownBy: n = 1 }) {
 	} : void 0;
 }
 // src/lib/meeting/roomsystems.ts
-var ct = [{
+var lt = [{
 	width: 1920,
 	height: 1080
 }, {
 	width: 1280,
 	height: 720
-}], lt = 3e5, ut = .75, dt = 1e4;
-function ft(e, t) {
+}], ut = 3e5, dt = .75, ft = 1e4;
+function pt(e, t) {
 	let n = e.flatMap(({ video: e }) => Array.isArray(e?.codecs) ? [{
 		maxPixels: 0,
 		maxBitrate: 0,
 		...e,
 		codecs: e.codecs
-	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= lt && ct.some((t) => t.width * t.height <= e.maxPixels)), c = ct.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
+	}] : []), r = (e) => n.filter((t) => t.codecs.includes(e)).length, i = ["vp8", "h264"].filter((e) => t.includes(e)), a = Math.max(1, ...i.map(r)), o = i.filter((e) => r(e) === a), s = n.filter((e) => e.maxBitrate >= ut && lt.some((t) => t.width * t.height <= e.maxPixels)), c = lt.find(({ width: e, height: t }) => s.every((n) => e * t <= n.maxPixels));
 	return !c || s.length === 0 || o.length === 0 ? { codecs: o } : {
 		codecs: o,
 		screen: {
 			...c,
-			bitrate: Math.round(ut * Math.min(...s.map((e) => e.maxBitrate)))
+			bitrate: Math.round(dt * Math.min(...s.map((e) => e.maxBitrate)))
 		}
 	};
 }
-function pt() {
+function mt() {
 	return RTCRtpSender.getCapabilities("video")?.codecs.map(({ mimeType: e }) => e.toLowerCase().replace("video/", "")) ?? [];
 }
-async function mt(e, t) {
-	tt.set(e, t?.bitrate ?? Infinity);
+async function ht(e, t) {
+	nt.set(e, t?.bitrate ?? Infinity);
 	let n = {
 		...e.getConstraints(),
 		width: t ? { max: t.width } : {},
 		height: t ? { max: t.height } : {}
 	};
-	await e.applyConstraints(n).catch((e) => D("screen limit refused", String(e)));
+	await e.applyConstraints(n).catch((e) => E("screen limit refused", String(e)));
 }
-function ht(e, t) {
+function gt(e, t) {
 	let n, r = "", i, a = ({ codecs: e, screen: n }) => {
 		let r = t.trackFor("screen");
-		r && mt(r, n), t.restrictCodec(e);
+		r && ht(r, n), t.restrictCodec(e);
 	}, o = (e) => {
 		if (e.people === n) return;
 		n = e.people;
-		let o = n.some((e) => e.video?.codecs) && ft(n, pt()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
-		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), dt));
+		let o = n.some((e) => e.video?.codecs) && pt(n, mt()), s = o ? JSON.stringify([o, t.trackFor("screen")?.id]) : "";
+		s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), ft));
 	};
 	e.subscribe(o), o(e.get());
 }
 // src/lib/e2ee/connectors.ts
-var gt = 3e4, _t = 12e4, vt = class {
+var _t = 3e4, vt = 12e4, yt = class {
 	self;
 	kind;
 	requestedUntil = -Infinity;
@@ -999,22 +1000,22 @@ var gt = 3e4, _t = 12e4, vt = class {
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = gt) {
+	grant(e, t = _t) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
 	}
 	noteLeft(e, t = !1) {
-		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), _t));
+		this.admitted?.participant === e && (this.admitted = null, t && this.grant(performance.now(), vt));
 	}
 	admit(e, t) {
 		return e.connector?.admittedBy !== this.self || e.connector.kind !== this.kind ? !1 : this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0);
 	}
-}, yt = {
+}, bt = {
 	admit: 6e4,
 	dial: 18e4
-}, bt = class {
+}, xt = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	resumableUntil = /* @__PURE__ */ new Map();
@@ -1023,7 +1024,7 @@ var gt = 3e4, _t = 12e4, vt = class {
 	}
 	grant(e, t, n, r = "telephone") {
 		if (this.consents.has(e)) return;
-		let i = new vt(this.self, r);
+		let i = new yt(this.self, r);
 		i.grant(t, n), this.consents.set(e, i);
 	}
 	cancel(e) {
@@ -1033,7 +1034,7 @@ var gt = 3e4, _t = 12e4, vt = class {
 		for (let t of this.consents.values()) t.noteLeft(e);
 	}
 	noteEpoch(e, t) {
-		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + yt.admit));
+		for (let [e, n] of this.resumableUntil) this.resumableUntil.set(e, Math.min(n, t + bt.admit));
 		for (let { connector: t } of e) t?.kind === "telephone" && t.admittedBy === this.self && this.resumableUntil.set(t.key, Infinity);
 	}
 	admit(e, t) {
@@ -1042,21 +1043,21 @@ var gt = 3e4, _t = 12e4, vt = class {
 	}
 };
 // src/lib/meeting/admissions.ts
-function xt(e, t) {
-	return e.type === "dial" ? [[[e.call, "telephone"]], yt.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], yt.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), yt.admit];
+function St(e, t) {
+	return e.type === "dial" ? [[[e.call, "telephone"]], bt.dial] : e.type === "captioner.start" ? [[[e.admission, "captions"]], bt.admit] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [t.filter((t) => (t.telephone || t.connector) && e.knocks?.includes(t.knock)).map((e) => [e.knock, e.telephone ? "telephone" : "streaming"]), bt.admit];
 }
 // src/lib/meeting/archive.ts
-var St = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), Ct = v("sotto1"), wt = {
+var Ct = (e) => e.encryption.pin !== "zero-trust" && !e.breakout && e.people.some((e) => e.archivesSince), wt = v("sotto1"), Tt = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, Tt = 4096, Et = 64, Dt = 320, Ot = ["viewers"];
-function kt({ room: e, pin: t, epochOffset: n }) {
-	return y(Ct, b(wt[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, Et = 4096, Dt = 64, Ot = 320, kt = ["viewers"];
+function At({ room: e, pin: t, epochOffset: n }) {
+	return y(wt, b(Tt[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function At(e) {
-	let t = new E(e), n = t.take(Ct.length), r = t.integer(1), i = Object.keys(wt).find((e) => wt[e] === r);
-	if (!S(n, Ct) || i === void 0) throw Error("e2ee: unknown kind of group");
+function jt(e) {
+	let t = new T(e), n = t.take(wt.length), r = t.integer(1), i = Object.keys(Tt).find((e) => Tt[e] === r);
+	if (!x(n, wt) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1064,45 +1065,45 @@ function At(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function jt(e) {
+function Mt(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function Mt(e) {
+function Nt(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var Nt = (e) => [...Mt(e).replace(/[\n\t]/g, " ")].slice(0, Et).join("");
-function Pt({ participant: e, name: t }, n = null) {
+var Pt = (e) => [...Nt(e).replace(/[\n\t]/g, " ")].slice(0, Dt).join("");
+function Ft({ participant: e, name: t }, n = null) {
 	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
-		features: Ot,
+		features: kt,
 		...n && { identity: n }
 	}));
-	return n && r.length > Tt ? Pt({
+	return n && r.length > Et ? Ft({
 		participant: e,
 		name: t
 	}) : r;
 }
-function Ft(e) {
-	if (e.length > Tt) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = jt(e);
+function It(e) {
+	if (e.length > Et) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = Mt(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: Nt(n)
+		name: Pt(n)
 	};
 }
-function It({ credential: e }, t) {
-	let { features: n } = jt(e);
+function Lt({ credential: e }, t) {
+	let { features: n } = Mt(e);
 	return Array.isArray(n) && n.includes(t);
 }
-function Lt({ credential: e, signatureKey: t }) {
-	let n = Ft(e), { connector: r, admittedBy: i, admission: a, destination: o } = jt(e);
+function Rt({ credential: e, signatureKey: t }) {
+	let n = It(e), { connector: r, admittedBy: i, admission: a, destination: o } = Mt(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
-	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: Mt(o).slice(0, Dt) };
+	let s = (r === "telephone" || r === "captions" || r === "streaming" && o === void 0) && { admission: typeof a == "string" ? a : "" }, c = (r === "streaming" || r === "captions") && typeof o == "string" && { destination: Nt(o).slice(0, Ot) };
 	return {
 		...n,
 		connector: {
@@ -1114,22 +1115,22 @@ function Lt({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function Rt(e) {
-	let t = new E(e);
+function zt(e) {
+	let t = new T(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // src/lib/e2ee/plainsession.ts
-var zt = [
+var Bt = [
 	"microphone",
 	"camera",
 	"screen",
 	"screen-audio"
 ];
-function Bt(e) {
+function Vt(e) {
 	let t = { ...e };
 	return delete t.sealed, t;
 }
-var Vt = class {
+var Ht = class {
 	cipher = {
 		sealObject: () => this.maySend ? Promise.resolve("") : Promise.reject(new l("e2ee_consent")),
 		openObject: async () => null,
@@ -1148,7 +1149,7 @@ var Vt = class {
 		this.consent.onChange(() => {
 			if (n !== this.maySend) {
 				n = this.maySend;
-				for (let e of zt) t(e).catch((t) => D(e, String(t)));
+				for (let e of Bt) t(e).catch((t) => E(e, String(t)));
 			}
 		}), this.consent.requirePlaintext([e]), this.consent.require("uncertified", []);
 	}
@@ -1163,22 +1164,22 @@ var Vt = class {
 		let n = await this.send(e, t);
 		return e === "history" ? {
 			...n,
-			lines: n.lines.map(Bt)
+			lines: n.lines.map(Vt)
 		} : n;
 	}
 	receive(e, t) {
-		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Bt(e) : e);
+		t(e.type === "chat" || e.type === "chatEdited" || e.type === "caption" ? Vt(e) : e);
 	}
-}, Ht = {
+}, Ut = {
 	pending: [],
 	declined: !1,
 	confirming: "",
 	adding: null
-}, Ut = 3e4, Wt = {
+}, Wt = 3e4, Gt = {
 	topic: "plaintext",
 	id: "",
 	name: ""
-}, Gt = ({ topic: e, id: t }) => `${e} ${t}`, Kt = class {
+}, Kt = ({ topic: e, id: t }) => `${e} ${t}`, qt = class {
 	store;
 	asksUser;
 	reasons = [];
@@ -1195,7 +1196,7 @@ var Vt = class {
 		return this.listPending().length > 0;
 	}
 	get allowsPlaintext() {
-		return this.agreed.has(Gt(Wt)) && !this.holds;
+		return this.agreed.has(Kt(Gt)) && !this.holds;
 	}
 	onChange(e) {
 		this.listener = e;
@@ -1204,9 +1205,9 @@ var Vt = class {
 		this.replaceReasons(e, t), this.publish();
 	}
 	requirePlaintext(e) {
-		this.replaceReasons("plaintext", e ? [Wt] : []);
+		this.replaceReasons("plaintext", e ? [Gt] : []);
 		let t = e?.filter((e) => performance.now() < (this.expected.get(e) ?? 0)) ?? [];
-		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Gt(Wt));
+		e && (this.agreedAtJoin || t.length > 0) && this.agreed.add(Kt(Gt));
 		for (let e of t) this.expected.delete(e);
 		this.agreedAtJoin = !1, this.publish();
 	}
@@ -1214,12 +1215,12 @@ var Vt = class {
 		this.agreedAtJoin = e;
 	}
 	agree(e) {
-		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Gt));
-		for (let t of e.map(Gt)) n.has(t) && this.agreed.add(t);
+		let { adding: t } = this.store.get().consent, n = new Set([...this.reasons, ...t ? [t] : []].map(Kt));
+		for (let t of e.map(Kt)) n.has(t) && this.agreed.add(t);
 		t && this.hasAgreed(t) && this.endAsking(), this.publish();
 	}
 	hasAgreed(e) {
-		return !this.asksUser || this.agreed.has(Gt(e));
+		return !this.asksUser || this.agreed.has(Kt(e));
 	}
 	askToAdd(e, t) {
 		this.onDecline = t, this.store.get().consent.adding || this.store.dispatch({
@@ -1242,14 +1243,14 @@ var Vt = class {
 			set: { declined: e && this.holds }
 		});
 	}
-	expectFallback(e, t = Ut) {
+	expectFallback(e, t = Wt) {
 		this.expected.set(e, performance.now() + t);
 	}
 	cancelFallback(e) {
 		this.expected.delete(e);
 	}
-	async confirmFallback(e, t = Ut, n = "") {
-		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Gt(Wt)) ? !0 : (this.store.dispatch({
+	async confirmFallback(e, t = Wt, n = "") {
+		return this.answerConfirmation(!1), !this.asksUser || this.agreed.has(Kt(Gt)) ? !0 : (this.store.dispatch({
 			type: "consent",
 			set: {
 				confirming: e,
@@ -1257,7 +1258,7 @@ var Vt = class {
 			}
 		}), await new Promise((e) => {
 			this.answer = e;
-		}) ? (this.agree([Wt]), this.expectFallback(e, t), !0) : !1);
+		}) ? (this.agree([Gt]), this.expectFallback(e, t), !0) : !1);
 	}
 	answerConfirmation(e) {
 		this.answer && (this.answer(e), this.answer = null, this.store.dispatch({
@@ -1274,14 +1275,14 @@ var Vt = class {
 			id: t,
 			name: n
 		}))];
-		let n = new Set(this.reasons.map(Gt));
-		if (n.has(Gt(Wt)) || this.agreed.delete(Gt(Wt)), !this.asksUser) for (let e of n) this.agreed.add(e);
+		let n = new Set(this.reasons.map(Kt));
+		if (n.has(Kt(Gt)) || this.agreed.delete(Kt(Gt)), !this.asksUser) for (let e of n) this.agreed.add(e);
 	}
 	listPending() {
-		return this.reasons.filter((e) => !this.agreed.has(Gt(e)));
+		return this.reasons.filter((e) => !this.agreed.has(Kt(e)));
 	}
 	publish() {
-		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Gt)), n = this.listPending(), r = n.some((e) => !t.has(Gt(e)));
+		let { consent: e } = this.store.get(), t = new Set(e.pending.map(Kt)), n = this.listPending(), r = n.some((e) => !t.has(Kt(e)));
 		(r || n.length !== t.size) && this.store.dispatch({
 			type: "consent",
 			set: {
@@ -1290,31 +1291,31 @@ var Vt = class {
 			}
 		}), this.listener();
 	}
-}, qt = ({ state: e }) => e === "dialing" || e === "ringing";
-function Jt(e, t, n) {
-	return [...e.filter((e) => qt(e) || e.number !== n), {
+}, Jt = ({ state: e }) => e === "dialing" || e === "ringing";
+function Yt(e, t, n) {
+	return [...e.filter((e) => Jt(e) || e.number !== n), {
 		call: t,
 		number: n,
 		state: "dialing"
 	}];
 }
-function Yt(e, { call: t, state: n, cause: r = "" }) {
-	return e.flatMap((e) => e.call !== t || !qt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+function Xt(e, { call: t, state: n, cause: r = "" }) {
+	return e.flatMap((e) => e.call !== t || !Jt(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
 		...e,
 		state: n,
 		cause: r
 	}]);
 }
 // src/lib/e2ee/status.ts
-var Xt = [
+var Zt = [
 	"",
 	"required",
 	"zero-trust"
-], Zt = (e, t) => Xt.indexOf(e) < Xt.indexOf(t), Qt = (e, t) => Zt(e, t) ? t : e;
-function $t({ policy: e, zeroTrust: t }) {
+], Qt = (e, t) => Zt.indexOf(e) < Zt.indexOf(t), $t = (e, t) => Qt(e, t) ? t : e;
+function en({ policy: e, zeroTrust: t }) {
 	return e === "required" ? t ? "zero-trust" : "required" : "";
 }
-var en = {
+var tn = {
 	mode: "starting",
 	policy: "preferred",
 	pin: "",
@@ -1328,21 +1329,21 @@ var en = {
 	alarms: [],
 	alarmCounts: {},
 	keyHolders: []
-}, tn = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", nn = ({ connector: e }) => e?.kind === "recorder", rn = [
+}, nn = ({ connector: e }) => e?.admission !== void 0 && e.kind === "telephone", rn = ({ connector: e }) => e?.kind === "recorder", an = [
 	"recorder",
 	"telephone",
 	"streaming",
 	"captions",
 	"viewers"
-], an = (e) => rn.find((t) => t === e) ?? "unknown", on = ({ connector: e }) => e ? an(e.kind) : null, sn = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
-function cn(e, t) {
+], on = (e) => an.find((t) => t === e) ?? "unknown", sn = ({ connector: e }) => e ? on(e.kind) : null, cn = ({ mode: e, policy: t }) => e === "encrypted" || e === "fallback" && t !== "off";
+function ln(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function ln(e, t) {
+function un(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
-		pin: Qt(e.pin, t.set.pin ?? "")
+		pin: $t(e.pin, t.set.pin ?? "")
 	};
 	if ("log" in t) return {
 		...e,
@@ -1358,7 +1359,7 @@ function ln(e, t) {
 		}
 	};
 }
-function un(e) {
+function dn(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -1369,69 +1370,69 @@ function un(e) {
 	} };
 }
 // src/lib/meeting/rows.ts
-function dn(e) {
+function fn(e) {
 	return typeof e?.id == "string" && typeof e.name == "string" && Array.isArray(e.tracks) && e.tracks.every((e) => typeof e?.id == "string");
 }
-var fn = (e) => Array.isArray(e) ? e.filter(dn) : [], pn = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), mn = (...e) => e.map(Nt).find((e) => pn(e) !== "")?.trim() ?? "";
-function hn(e, t, n) {
+var pn = (e) => Array.isArray(e) ? e.filter(fn) : [], mn = (e) => e.replace(/[\p{Default_Ignorable_Code_Point}\p{Z}\p{C}\p{M}\u2800]/gu, ""), hn = (...e) => e.map(Pt).find((e) => mn(e) !== "")?.trim() ?? "";
+function gn(e, t, n) {
 	let { participant: r, name: i, connector: a, presence: o } = e;
 	return {
 		id: r,
-		name: mn(cn(n ? e : void 0, t?.name ?? ""), i),
-		kind: a ? an(a.kind) : "person",
+		name: hn(ln(n ? e : void 0, t?.name ?? ""), i),
+		kind: a ? on(a.kind) : "person",
 		presence: o,
 		keyHolder: e,
 		...t && { entry: t }
 	};
 }
-function gn(e) {
+function _n(e) {
 	let t = e.broadcast ? "viewers" : e.connector || e.telephone && "telephone";
 	return {
 		id: e.id,
-		name: mn(e.name),
-		kind: t ? an(t) : "person",
+		name: hn(e.name),
+		kind: t ? on(t) : "person",
 		presence: "here",
 		entry: e
 	};
 }
-var _n = /* @__PURE__ */ new WeakMap();
-function vn({ people: e, encryption: t }) {
-	let { keyHolders: n } = t, r = sn(t), i = _n.get(e);
+var vn = /* @__PURE__ */ new WeakMap();
+function yn({ people: e, encryption: t }) {
+	let { keyHolders: n } = t, r = cn(t), i = vn.get(e);
 	if (i?.keyHolders === n && i.hasBadges === r) return i.rows;
-	let a = new Map(e.map((e) => [e.id, gn(e)]));
-	for (let e of n) a.set(e.participant, hn(e, a.get(e.participant)?.entry, r));
+	let a = new Map(e.map((e) => [e.id, _n(e)]));
+	for (let e of n) a.set(e.participant, gn(e, a.get(e.participant)?.entry, r));
 	let o = [...a.values()];
-	return _n.set(e, {
+	return vn.set(e, {
 		keyHolders: n,
 		hasBadges: r,
 		rows: o
 	}), o;
 }
-var yn = ({ kind: e }) => e === "person" || e === "telephone", bn = 4, xn = {
+var bn = ({ kind: e }) => e === "person" || e === "telephone", xn = 4, Sn = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, Sn = {
+}, Cn = {
 	unrecorded: [],
 	recorderLost: !1,
 	recordingLacksKey: !1
-}, Cn = {
+}, wn = {
 	active: !1,
 	since: 0,
 	by: ""
-}, wn = {
+}, Tn = {
 	lobby: !1,
 	locked: !1
-}, Tn = {
+}, En = {
 	rooms: [],
 	endsAt: 0
-}, En = {
+}, Dn = {
 	microphone: [],
 	camera: [],
 	speaker: []
 };
-function Dn(e, t, n = be) {
+function On(e, t, n = xe) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -1442,7 +1443,7 @@ function Dn(e, t, n = be) {
 		problem: "",
 		needsOwner: !1,
 		over: "left",
-		devices: En,
+		devices: Dn,
 		code: "",
 		when: null,
 		scheduled: null,
@@ -1457,29 +1458,30 @@ function Dn(e, t, n = be) {
 		slots: [],
 		speaker: "",
 		spoke: "",
-		encryption: en,
-		consent: Ht,
+		encryption: tn,
+		consent: Ut,
 		application: null,
-		recording: Cn,
-		...Sn,
+		recording: wn,
+		...Cn,
 		canRecord: !1,
+		recordingSpaceLow: !1,
 		recordingBusy: !1,
-		door: wn,
+		door: Tn,
 		guard: null,
 		knocks: [],
 		dialIn: {},
 		calls: [],
 		own: {
-			microphone: xn,
-			camera: xn,
-			screen: xn
+			microphone: Sn,
+			camera: Sn,
+			screen: Sn
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
 		interruptedStream: "",
-		breakouts: Tn,
+		breakouts: En,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -1502,15 +1504,15 @@ function Dn(e, t, n = be) {
 		language: t
 	};
 }
-function On(e, t) {
+function kn(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...Dn(e.name, e.language, e.look),
+			...On(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...Dn(e.name, e.language, e.look),
+			...On(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			linkedRoom: t.room,
@@ -1518,10 +1520,10 @@ function On(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: xn
+				screen: Sn
 			},
 			encryption: {
-				...en,
+				...tn,
 				pin: t.pin ?? ""
 			}
 		};
@@ -1540,20 +1542,20 @@ function On(e, t) {
 		};
 		case "dialing": return {
 			...e,
-			calls: Jt(e.calls, t.call, t.number)
+			calls: Yt(e.calls, t.call, t.number)
 		};
 		case "callDismissed": return {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
 		case "messages": return {
-			...Dn(e.name, e.language, e.look),
+			...On(e.name, e.language, e.look),
 			screen: "messages",
 			devices: e.devices,
 			notices: e.notices
 		};
 		case "account": return {
-			...Dn(e.name, e.language),
+			...On(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -1592,7 +1594,7 @@ function On(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...Dn(e.name, e.language, e.look),
+			...On(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -1601,11 +1603,11 @@ function On(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: xn
+				screen: Sn
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
-				...en,
+				...tn,
 				pin: e.encryption.pin
 			}
 		};
@@ -1623,12 +1625,12 @@ function On(e, t) {
 				}
 			}
 		};
-		case "joined": return Mn(e, t.reply);
-		case "event": return Nn(e, t.event);
+		case "joined": return Nn(e, t.reply);
+		case "event": return Pn(e, t.event);
 		case "encryption": {
-			let n = ln(e.encryption, t.update);
+			let n = un(e.encryption, t.update);
 			return n.mode === "encrypted" && e.encryption.mode !== "encrypted" ? {
-				...jn(e),
+				...Mn(e),
 				encryption: n
 			} : n === e.encryption ? e : {
 				...e,
@@ -1700,7 +1702,7 @@ function On(e, t) {
 				...t.set
 			}
 		};
-		case "panel": return t.panel === "chat" && !Je(e, "readChat") ? e : t.panel === "chat" ? {
+		case "panel": return t.panel === "chat" && !Ye(e, "readChat") ? e : t.panel === "chat" ? {
 			...e,
 			panel: t.panel,
 			confirming: "",
@@ -1714,7 +1716,7 @@ function On(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: Fn(e.chat, t.lines)
+			chat: In(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -1748,7 +1750,7 @@ function On(e, t) {
 		};
 		case "notice": return {
 			...e,
-			notices: kn(e.notices, t.notice)
+			notices: An(e.notices, t.notice)
 		};
 		case "noticeGone": return {
 			...e,
@@ -1760,20 +1762,20 @@ function On(e, t) {
 		};
 	}
 }
-function kn(e, t) {
+function An(e, t) {
 	if (e.some((e) => e.id === t.id)) return e.map((e) => e.id === t.id ? t : e);
-	let n = e.length < bn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
+	let n = e.length < xn ? void 0 : e.find((e) => e.tone !== "member") ?? (t.tone === "member" ? e[0] : void 0);
 	return [...e.filter((e) => e !== n), t];
 }
-var An = (e) => Array.isArray(e?.rooms) ? e : Tn;
-function jn(e) {
+var jn = (e) => Array.isArray(e?.rooms) ? e : En;
+function Mn(e) {
 	return {
 		...e,
 		captions: e.captions.filter((e) => e.sealed),
 		notices: e.notices.filter((e) => e.tone !== "chat")
 	};
 }
-function Mn(e, t) {
+function Nn(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -1798,29 +1800,30 @@ function Mn(e, t) {
 		room: t.room,
 		me: t.participant,
 		role: t.role,
-		people: fn(t.roster),
+		people: pn(t.roster),
 		slots: [],
 		droppedSlots: [],
 		speaker: "",
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? Cn,
-		...Sn,
+		recording: t.recording ?? wn,
+		...Cn,
 		canRecord: t.canRecord ?? !1,
+		recordingSpaceLow: t.recordingSpaceLow ?? !1,
 		hasWhiteboard: !!t.limits?.whiteboardBytes,
 		recordingBusy: !1,
-		door: t.door ?? wn,
+		door: t.door ?? Tn,
 		guard: t.guard ?? null,
 		knocks: t.knocks ?? [],
-		breakouts: An(t.breakouts),
+		breakouts: jn(t.breakouts),
 		breakout: "",
 		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
 		encryption: {
-			...en,
+			...tn,
 			pin: e.encryption.pin,
 			log: e.encryption.log,
 			alarms: e.encryption.alarms,
@@ -1828,18 +1831,18 @@ function Mn(e, t) {
 		}
 	};
 }
-function Nn(e, t) {
+function Pn(e, t) {
 	switch (t.type) {
-		case "joined": return dn(t.participant) ? Ln({
+		case "joined": return fn(t.participant) ? Rn({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.resumed ? void 0 : t.participant, !0) : e;
-		case "updated": return dn(t.participant) ? {
+		case "updated": return fn(t.participant) ? {
 			...e,
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		} : e;
 		case "left": return {
-			...Ln(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
+			...Rn(e, t.resuming ? void 0 : e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -1850,20 +1853,20 @@ function Nn(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return typeof t.track?.id == "string" ? Rn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
+		case "trackAdded": return typeof t.track?.id == "string" ? zn(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]) : e;
 		case "trackRemoved": return {
-			...Rn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...zn(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return Rn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return zn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return Rn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return zn(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -1905,7 +1908,7 @@ function Nn(e, t) {
 		};
 		case "call": return {
 			...e,
-			calls: Yt(e.calls, t)
+			calls: Xt(e.calls, t)
 		};
 		case "knocked": return {
 			...e,
@@ -1917,7 +1920,7 @@ function Nn(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = Fn(e.chat, [r]);
+			let { type: n, ...r } = t, i = In(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -1940,7 +1943,7 @@ function Nn(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? Pn(e) : e,
+				...e.editing === t.id ? Fn(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -1958,12 +1961,12 @@ function Nn(e, t) {
 		}
 		case "breakouts": return {
 			...e,
-			breakouts: An(t.breakouts)
+			breakouts: jn(t.breakouts)
 		};
 		case "moved": return {
-			...Pn(e),
+			...Fn(e),
 			breakout: t.room,
-			people: fn(t.roster),
+			people: pn(t.roster),
 			speaker: "",
 			quality: {},
 			pinned: "",
@@ -1992,7 +1995,7 @@ function Nn(e, t) {
 		default: return e;
 	}
 }
-function Pn(e) {
+function Fn(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
@@ -2000,12 +2003,12 @@ function Pn(e) {
 		draftStatus: ""
 	} : e;
 }
-function Fn(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => In(e.id) - In(t.id)).slice(-500);
+function In(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => Ln(e.id) - Ln(t.id)).slice(-500);
 }
-var In = (e) => Number(e.slice(1));
-function Ln(e, t, n) {
-	if (!t || !zn(t)) return e;
+var Ln = (e) => Number(e.slice(1));
+function Rn(e, t, n) {
+	if (!t || !Bn(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -2017,7 +2020,7 @@ function Ln(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function Rn(e, t, n) {
+function zn(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -2026,20 +2029,20 @@ function Rn(e, t, n) {
 		} : e)
 	};
 }
-var zn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
-function Bn(e) {
-	return e.people.filter(zn);
-}
+var Bn = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
 function Vn(e) {
-	return Je(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
+	return e.people.filter(Bn);
 }
-function Hn(e, ...t) {
+function Hn(e) {
+	return Ye(e, "subscribe") ? e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id)) : [];
+}
+function Un(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function Un(e) {
+function Wn(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of vn(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
+	for (let i of yn(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = i.entry ?? {
 			id: i.id,
 			name: i.name,
@@ -2053,7 +2056,7 @@ function Un(e) {
 			host: a.role === "host",
 			connected: a.connected || o,
 			hand: !!a.hand,
-			...i.kind !== "person" && !yn(i) && { connector: i.kind },
+			...i.kind !== "person" && !bn(i) && { connector: i.kind },
 			...i.kind === "telephone" && { telephone: !0 }
 		};
 		l && !l.muted && !o && n.push({
@@ -2067,7 +2070,7 @@ function Un(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : Hn(e, l)
+			quality: d ? "good" : Un(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on || !!e.own.microphone.interrupted : u?.muted ?? !0, h = {
 			...f,
@@ -2080,29 +2083,29 @@ function Un(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : Hn(e, u, c)
+			quality: d ? "good" : Un(e, u, c)
 		};
 		o ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/lib/e2ee/alarms.ts
-var Wn = 3e4, Gn = class {
+var Gn = 3e4, Kn = class {
 	request;
 	reportedAt = /* @__PURE__ */ new Map();
 	constructor(e) {
 		this.request = e;
 	}
 	report(e, t) {
-		t - (this.reportedAt.get(e) ?? -Infinity) < Wn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
+		t - (this.reportedAt.get(e) ?? -Infinity) < Gn || (this.reportedAt.set(e, t), this.request("e2ee.alarm", { alarm: e }).catch(() => void 0));
 	}
-}, Kn = class extends Error {
+}, qn = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, qn = class extends Kn {}, Jn = class extends Kn {}, Yn = class extends Kn {}, Xn = class extends Kn {}, Zn = class extends Kn {}, Qn = class extends Kn {}, $n = class extends Kn {}, er = class extends Kn {}, tr = class extends Kn {}, nr = class extends Kn {}, rr = class extends Kn {}, ir = ar(globalThis, {});
-function ar(e, t) {
+}, Jn = class extends qn {}, Yn = class extends qn {}, Xn = class extends qn {}, Zn = class extends qn {}, Qn = class extends qn {}, $n = class extends qn {}, er = class extends qn {}, tr = class extends qn {}, nr = class extends qn {}, rr = class extends qn {}, ir = class extends qn {}, ar = or(globalThis, {});
+function or(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -2130,16 +2133,16 @@ function ar(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function or() {
-	if (ir !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function sr() {
+	if (ar !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
 		return e.subtle;
 	} catch (e) {
-		throw new rr(e);
+		throw new ir(e);
 	}
 }
-var sr = class {
+var cr = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2149,14 +2152,14 @@ var sr = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await or());
+		this._api === void 0 && (this._api = await sr());
 	}
-}, cr = {
+}, lr = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, lr = {
+}, ur = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -2169,71 +2172,71 @@ var sr = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, ur = {
+}, dr = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, O = /* @__PURE__ */ new Uint8Array(), dr = 0n, fr = 1n, pr = 2n, mr = /* @__PURE__ */ new Uint8Array([
+}, D = /* @__PURE__ */ new Uint8Array(), fr = 0n, pr = 1n, mr = 2n, hr = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), hr = /* @__PURE__ */ t(((e, t) => {
+]), gr = /* @__PURE__ */ t(((e, t) => {
 	t.exports = {};
-})), gr = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function _r(e, t) {
+})), _r = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function vr(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function vr(...e) {
+function yr(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function yr(e) {
+function br(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-var br;
-function xr() {
-	if (br) return br;
-	if (ir !== void 0 && globalThis.crypto !== void 0) return br = globalThis.crypto, br;
+var xr;
+function Sr() {
+	if (xr) return xr;
+	if (ar !== void 0 && globalThis.crypto !== void 0) return xr = globalThis.crypto, xr;
 	try {
 		if (typeof r == "function") {
-			let { webcrypto: e } = hr();
-			return br = e, br;
+			let { webcrypto: e } = gr();
+			return xr = e, xr;
 		}
 	} catch {}
 	throw Error("crypto.getRandomValues must be defined");
 }
-async function Sr() {
+async function Cr() {
 	try {
-		return xr();
+		return Sr();
 	} catch {
 		try {
 			let { webcrypto: e } = await Promise.reject(/* @__PURE__ */ Error("no WebCrypto"));
-			return br = e, br;
+			return xr = e, xr;
 		} catch {
 			throw Error("failed to load Crypto");
 		}
 	}
 }
-function Cr(e, t) {
+function wr(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var wr = /* @__PURE__ */ new Uint8Array([
+var Tr = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -2242,13 +2245,13 @@ var wr = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function Tr(e) {
-	return new Uint8Array(k(e));
+function Er(e) {
+	return new Uint8Array(O(e));
 }
-function k(e) {
+function O(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var Er = class extends sr {
+var Dr = class extends cr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2264,7 +2267,7 @@ var Er = class extends sr {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: O
+			value: D
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -2285,14 +2288,14 @@ var Er = class extends sr {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), vr(wr, this._suiteId, e, t);
+		return this._checkInit(), yr(Tr, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), vr(new Uint8Array([n >> 8, n]), wr, this._suiteId, e, t);
+		return this._checkInit(), yr(new Uint8Array([n >> 8, n]), Tr, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : k(e), r = k(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : O(e), r = O(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -2302,7 +2305,7 @@ var Er = class extends sr {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = k(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = O, s = Tr(t);
+		let r = O(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = D, s = Er(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -2313,12 +2316,12 @@ var Er = class extends sr {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = k(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = O(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: k(e),
-			info: k(n)
+			salt: O(e),
+			info: O(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -2328,9 +2331,9 @@ var Er = class extends sr {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === O) throw Error("Not initialized. Call init()");
+		if (this._suiteId === D) throw Error("Not initialized. Call init()");
 	}
-}, Dr = class extends Er {
+}, Or = class extends Dr {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2353,7 +2356,7 @@ var Er = class extends sr {
 			}
 		});
 	}
-}, Or = /* @__PURE__ */ new Uint8Array([
+}, kr = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -2361,7 +2364,7 @@ var Er = class extends sr {
 	112,
 	114,
 	107
-]), kr = /* @__PURE__ */ new Uint8Array([
+]), Ar = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -2375,7 +2378,7 @@ var Er = class extends sr {
 	114,
 	101,
 	116
-]), Ar = class {
+]), jr = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -2413,20 +2416,20 @@ var Er = class extends sr {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(mr);
-		r.set(_r(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(hr);
+		r.set(vr(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(k(e));
+		return await this._prim.deserializePublicKey(O(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(k(e));
+		return await this._prim.deserializePrivateKey(O(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -2435,58 +2438,58 @@ var Er = class extends sr {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = k(e);
-		if (t.byteLength > 8192) throw new qn("Too long ikm");
+		let t = O(e);
+		if (t.byteLength > 8192) throw new Jn("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : gr(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = O, a = O, o = O;
+		t = e.ekm === void 0 ? await this.generateKeyPair() : _r(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = D, a = D, o = D;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = O;
+			let s = D;
 			if (e.senderKey !== void 0) {
-				let t = gr(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = vr(a, o), a.fill(0), o.fill(0);
-				let n = gr(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = _r(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = yr(a, o), a.fill(0), o.fill(0);
+				let n = _r(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = vr(new Uint8Array(n), new Uint8Array(r), s);
+			let c = yr(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new Xn(e);
+			throw new Zn(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = k(e.enc), n = await this._prim.deserializePublicKey(t), r = gr(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = gr(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = O, s = O, c = O;
+		let t = O(e.enc), n = await this._prim.deserializePublicKey(t), r = _r(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = _r(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = D, s = D, c = D;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = O;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = vr(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = vr(new Uint8Array(t), new Uint8Array(a), i);
+			let i = D;
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = yr(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = yr(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new Zn(e);
+			throw new Qn(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(Or, e);
+		let n = this._kdf.buildLabeledIkm(kr, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(kr, t, this.secretSize);
-			return await this._kdf.extractAndExpand(O, n, e, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(Ar, t, this.secretSize);
+			return await this._kdf.extractAndExpand(D, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, jr = ["deriveBits"], Mr = /* @__PURE__ */ new Uint8Array([
+}, Mr = ["deriveBits"], Nr = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -2494,7 +2497,7 @@ var Er = class extends sr {
 	112,
 	114,
 	107
-]), Nr = /* @__PURE__ */ new Uint8Array([115, 107]), Pr = /* @__PURE__ */ new Uint8Array([
+]), Pr = /* @__PURE__ */ new Uint8Array([115, 107]), Fr = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -2504,7 +2507,7 @@ var Er = class extends sr {
 	97,
 	116,
 	101
-]), Fr = {
+]), Ir = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -2546,7 +2549,7 @@ var Er = class extends sr {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Ir = {
+}, Lr = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -2585,7 +2588,7 @@ var Er = class extends sr {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Lr = {
+}, Rr = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -2625,22 +2628,22 @@ var Er = class extends sr {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function Rr(e, t) {
+function zr(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function zr(e, t) {
+function Br(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Br(e) {
+function Vr(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var Vr = class extends sr {
+var Hr = class extends cr {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2677,15 +2680,15 @@ var Vr = class extends sr {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(k(e), !0);
+			return await this._importRawKey(O(e), !0);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Xn(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2693,17 +2696,17 @@ var Vr = class extends sr {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return yr(t.d).buffer;
+			return br(t.d).buffer;
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(k(e), !1);
+			return await this._importRawKey(O(e), !1);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Xn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2713,32 +2716,32 @@ var Vr = class extends sr {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Xn(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, jr);
+			return await this._api.generateKey(this._alg, !0, Mr);
 		} catch (e) {
-			throw new rr(e);
+			throw new ir(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = k(e), n = await this._hkdf.labeledExtract(O, Mr, new Uint8Array(t)), r = Rr(this._curve.n, this._nSk), i;
+			let t = O(e), n = await this._hkdf.labeledExtract(D, Nr, new Uint8Array(t)), r = zr(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Pr, _r(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Br(t) && zr(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Fr, vr(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Vr(t) && Br(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new nr(e);
+			throw new rr(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2749,11 +2752,11 @@ var Vr = class extends sr {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, jr));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Mr));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Xn(e);
 		}
 	}
 	async dh(e, t) {
@@ -2763,7 +2766,7 @@ var Vr = class extends sr {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2778,32 +2781,32 @@ var Vr = class extends sr {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, jr);
+		return await this._api.importKey("jwk", e, this._alg, !0, Mr);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, jr);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Mr);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Hr(e) {
+function Ur(e) {
 	switch (e) {
-		case lr.DhkemP256HkdfSha256: return Fr;
-		case lr.DhkemP384HkdfSha384: return Ir;
-		case lr.DhkemP521HkdfSha512: return Lr;
-		default: throw new rr(`Unsupported KEM ID for Ec: ${e}`);
+		case ur.DhkemP256HkdfSha256: return Ir;
+		case ur.DhkemP384HkdfSha384: return Lr;
+		case ur.DhkemP521HkdfSha512: return Rr;
+		default: throw new ir(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Ur = class extends Vr {
+var Wr = class extends Hr {
 	constructor(e, t) {
-		super(Hr(e), t);
+		super(Ur(e), t);
 	}
-}, Wr = class {
+}, Gr = class {
 	constructor(e, t, n, r = []) {
 		Object.defineProperty(this, "key", {
 			enumerable: !0,
@@ -2832,7 +2835,7 @@ var Ur = class extends Vr {
 			value: void 0
 		}), this.key = t, this.type = n, this.algorithm = { name: e }, this.usages = r, n === "public" && (this.usages = []);
 	}
-}, Gr = class {
+}, Kr = class {
 	constructor(e, t, n, r) {
 		Object.defineProperty(this, "_algName", {
 			enumerable: !0,
@@ -2865,28 +2868,28 @@ var Ur = class extends Vr {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new Jn(e));
+			return Promise.reject(new Yn(e));
 		}
 	}
 	async deserializePublicKey(e) {
 		try {
-			return await this._importRawKey(k(e), !0);
+			return await this._importRawKey(O(e), !0);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Xn(e);
 		}
 	}
 	serializePrivateKey(e) {
 		try {
 			return Promise.resolve(e.key.buffer);
 		} catch (e) {
-			return Promise.reject(new Jn(e));
+			return Promise.reject(new Yn(e));
 		}
 	}
 	async deserializePrivateKey(e) {
 		try {
-			return await this._importRawKey(k(e), !1);
+			return await this._importRawKey(O(e), !1);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Xn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2895,7 +2898,7 @@ var Ur = class extends Vr {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Xn(e);
 		}
 	}
 	async generateKeyPair() {
@@ -2904,120 +2907,120 @@ var Ur = class extends Vr {
 			try {
 				e = this._curve.utils.randomSecretKey();
 			} catch {
-				let t = await Sr(), n = new Uint8Array(this._nSk);
+				let t = await Cr(), n = new Uint8Array(this._nSk);
 				t.getRandomValues(n), e = n;
 			}
-			let t = new Wr(this._algName, e, "private", jr), n = this._curve.getPublicKey(e);
+			let t = new Gr(this._algName, e, "private", Mr), n = this._curve.getPublicKey(e);
 			return {
-				publicKey: new Wr(this._algName, n, "public"),
+				publicKey: new Gr(this._algName, n, "public"),
 				privateKey: t
 			};
 		} catch (e) {
-			throw new rr(e);
+			throw new ir(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		try {
-			let t = k(e), n = await this._hkdf.labeledExtract(O.buffer, Mr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Nr, O, this._nSk), i = new Wr(this._algName, new Uint8Array(r), "private", jr);
+			let t = O(e), n = await this._hkdf.labeledExtract(D.buffer, Nr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Pr, D, this._nSk), i = new Gr(this._algName, new Uint8Array(r), "private", Mr);
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new nr(e);
+			throw new rr(e);
 		}
 	}
 	derivePublicKey(e) {
 		try {
 			let t = this._curve.getPublicKey(e.key);
-			return Promise.resolve(new Wr(this._algName, t, "public"));
+			return Promise.resolve(new Gr(this._algName, t, "public"));
 		} catch (e) {
-			return Promise.reject(new Yn(e));
+			return Promise.reject(new Xn(e));
 		}
 	}
 	dh(e, t) {
 		try {
 			return Promise.resolve(this._curve.getSharedSecret(e.key, t.key).buffer);
 		} catch (e) {
-			return Promise.reject(new Jn(e));
+			return Promise.reject(new Yn(e));
 		}
 	}
 	_importRawKey(e, t) {
 		return new Promise((n, r) => {
-			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Wr(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : jr));
+			t && e.byteLength !== this._nPk && r(/* @__PURE__ */ Error("Invalid length of the key")), !t && e.byteLength !== this._nSk && r(/* @__PURE__ */ Error("Invalid length of the key")), n(new Gr(this._algName, new Uint8Array(e), t ? "public" : "private", t ? [] : Mr));
 		});
 	}
 	_importJWK(e, t) {
 		return new Promise((n, r) => {
-			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Wr(this._algName, yr(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Wr(this._algName, yr(e.d), "private", jr)));
+			e.kty !== "OKP" && r(/* @__PURE__ */ Error(`Invalid kty: ${e.kty}`)), e.crv !== this._algName && r(/* @__PURE__ */ Error(`Invalid crv: ${e.crv}`)), t ? (e.d !== void 0 && r(/* @__PURE__ */ Error("Invalid key: `d` should not be set")), typeof e.x != "string" && r(/* @__PURE__ */ Error("Invalid key: `x` not found")), n(new Gr(this._algName, br(e.x), "public"))) : (typeof e.d != "string" && r(/* @__PURE__ */ Error("Invalid key: `d` not found")), n(new Gr(this._algName, br(e.d), "private", Mr)));
 		});
 	}
-}, Kr = ["encrypt", "decrypt"];
+}, qr = ["encrypt", "decrypt"];
 // node_modules/@hpke/common/esm/src/utils/noble.js
-function qr(e) {
+function Jr(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Jr(e, t = "") {
+function Yr(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >0, got ${e}`);
 	}
 }
-function Yr(e, t, n = "") {
-	let r = qr(e), i = e?.length, a = t !== void 0;
+function Xr(e, t, n = "") {
+	let r = Jr(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Xr(e) {
+function Zr(e) {
 	if (typeof e == "bigint") {
-		if (!ei(e)) throw Error("positive bigint expected, got " + e);
-	} else Jr(e);
+		if (!ti(e)) throw Error("positive bigint expected, got " + e);
+	} else Yr(e);
 	return e;
 }
 (/* @__PURE__ */ new Uint8Array((/* @__PURE__ */ new Uint32Array([287454020])).buffer))[0];
-function Zr(e) {
-	Yr(e);
-	let t = dr;
+function Qr(e) {
+	Xr(e);
+	let t = fr;
 	for (let n = e.length - 1; n >= 0; n--) t = t << 8n | BigInt(e[n]);
 	return t;
 }
-function Qr(e, t) {
-	Jr(t);
-	let n = BigInt(Xr(e)), r = new Uint8Array(t);
+function $r(e, t) {
+	Yr(t);
+	let n = BigInt(Zr(e)), r = new Uint8Array(t);
 	for (let e = 0; e < t; e++) r[e] = Number(n & 255n), n >>= 8n;
 	if (n !== 0n) throw Error("number too large");
 	return r;
 }
-function $r(e) {
+function ei(e) {
 	return Uint8Array.from(e);
 }
-function ei(e) {
+function ti(e) {
 	return typeof e == "bigint" && 0n <= e;
 }
-function ti(e, t, n) {
-	return ei(e) && ei(t) && ei(n) && t <= e && e < n;
+function ni(e, t, n) {
+	return ti(e) && ti(t) && ti(n) && t <= e && e < n;
 }
-function ni(e, t, n, r) {
-	if (!ti(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
+function ri(e, t, n, r) {
+	if (!ni(t, n, r)) throw Error("expected valid " + e + ": " + n + " <= n < " + r + ", got " + t);
 }
-function ri(e = 32) {
-	return xr().getRandomValues(new Uint8Array(e));
+function ii(e = 32) {
+	return Sr().getRandomValues(new Uint8Array(e));
 }
 // node_modules/@hpke/common/esm/src/curve/modular.js
-function ii(e, t) {
+function ai(e, t) {
 	let n = e % t;
 	return n >= 0n ? n : t + n;
 }
-function ai(e, t, n) {
+function oi(e, t, n) {
 	let r = e;
-	for (; t-- > dr;) r *= r, r %= n;
+	for (; t-- > fr;) r *= r, r %= n;
 	return r;
 }
 // node_modules/@hpke/common/esm/src/curve/curve.js
-function oi(e, t) {
+function si(e, t) {
 	return function(n) {
 		let r = e(n);
 		return {
@@ -3027,10 +3030,10 @@ function oi(e, t) {
 	};
 }
 // node_modules/@hpke/common/esm/src/curve/montgomery.js
-function si(e, t) {
-	return e + t - (t >> fr << fr);
+function ci(e, t) {
+	return e + t - (t >> pr << pr);
 }
-function ci(e) {
+function li(e) {
 	let t = 6n * e;
 	return (n, r, i) => {
 		let a = r + i, o = ((t + i - r) * n + r) % e;
@@ -3040,7 +3043,7 @@ function ci(e) {
 		};
 	};
 }
-function li(e) {
+function ui(e) {
 	if (!e || typeof e != "object") throw Error("expected valid options object");
 	for (let t of ["adjustScalarBytes", "powPminus2"]) {
 		let n = typeof e[t];
@@ -3048,106 +3051,106 @@ function li(e) {
 	}
 	return Object.freeze({ ...e });
 }
-function ui(e) {
-	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = li(e), o = n === "x25519";
+function di(e) {
+	let { P: t, type: n, adjustScalarBytes: r, powPminus2: i, randomBytes: a } = ui(e), o = n === "x25519";
 	if (!o && n !== "x448") throw Error("invalid type");
-	let s = a || ri, c = o ? 255 : 448, l = ci(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? pr ** 254n : pr ** 447n, m = p + (o ? 8n * pr ** 251n - fr : 4n * pr ** 445n - fr) + fr, h = (e) => ii(e, t), g = _(d);
+	let s = a || ii, c = o ? 255 : 448, l = li(t), u = o ? 32 : 56, d = o ? 9n : 5n, f = o ? 121665n : 39081n, p = o ? mr ** 254n : mr ** 447n, m = p + (o ? 8n * mr ** 251n - pr : 4n * mr ** 445n - pr) + pr, h = (e) => ai(e, t), g = _(d);
 	function _(e) {
-		return Qr(h(e), u);
+		return $r(h(e), u);
 	}
-	let ee = o ? (fr << 255n) - fr : dr;
+	let ee = o ? (pr << 255n) - pr : fr;
 	function te(e) {
-		Yr(e, u, "uCoordinate");
-		let t = Zr(e);
+		Xr(e, u, "uCoordinate");
+		let t = Qr(e);
 		return o && (t &= ee), h(t);
 	}
 	function ne(e) {
-		return Zr(r($r(Yr(e, u, "scalar"))));
+		return Qr(r(ei(Xr(e, u, "scalar"))));
 	}
 	let v = new Set(o ? [
-		dr,
 		fr,
-		t - fr,
+		pr,
+		t - pr,
 		325606250916557431795983626356110631294008115727848805560023387167927233504n,
 		39382357235489614581723060781553021112529911719440698176882885853963445705823n
 	] : [
-		dr,
 		fr,
-		t - fr
+		pr,
+		t - pr
 	]);
 	function y(e, t) {
 		let n = te(t);
 		if (v.has(n)) throw Error("invalid private or public key received");
-		let r = w(n, ne(e));
+		let r = C(n, ne(e));
 		if (r === 0n) throw Error("invalid private or public key received");
 		return _(r);
 	}
 	let b = h(d);
-	function x(e) {
-		let t = w(b, ne(e));
+	function re(e) {
+		let t = C(b, ne(e));
 		if (t === 0n) throw Error("invalid private or public key received");
 		return _(t);
 	}
-	let S = x, C = y;
-	function w(e, n) {
-		ni("u", e, dr, t), ni("scalar", n, p, m);
-		let r = n, a = e, o = fr, s = dr, u = e, d = fr, g = r ^ r >> fr;
+	let x = re, S = y;
+	function C(e, n) {
+		ri("u", e, fr, t), ri("scalar", n, p, m);
+		let r = n, a = e, o = pr, s = fr, u = e, d = pr, g = r ^ r >> pr;
 		for (let e = c - 1; e >= 0; e--) {
-			let n = si(t, g >> BigInt(e));
+			let n = ci(t, g >> BigInt(e));
 			({x_2: o, x_3: u} = l(n, o, u)), {x_2: s, x_3: d} = l(n, s, d);
 			let r = o + s, i = h(r * r), c = o - s, p = h(c * c), m = i - p, _ = u + d, ee = u - d, te = h(ee * r), ne = h(_ * c), v = te + ne, y = te - ne;
 			u = h(v * v), d = h(a * h(y * y)), o = h(i * p), s = h(m * (i + f * m));
 		}
-		let _ = si(t, r);
+		let _ = ci(t, r);
 		({x_2: o, x_3: u} = l(_, o, u)), {x_2: s, x_3: d} = l(_, s, d);
 		let ee = i(s);
 		return h(o * ee);
 	}
-	let re = {
+	let ie = {
 		secretKey: u,
 		publicKey: u,
 		seed: u
-	}, ie = (e) => (e === void 0 && (e = s(u)), Yr(e, re.seed, "seed"), e), T = { randomSecretKey: ie };
+	}, ae = (e) => (e === void 0 && (e = s(u)), Xr(e, ie.seed, "seed"), e), w = { randomSecretKey: ae };
 	return Object.freeze({
-		keygen: oi(ie, S),
-		getSharedSecret: C,
-		getPublicKey: S,
+		keygen: si(ae, x),
+		getSharedSecret: S,
+		getPublicKey: x,
 		scalarMult: y,
-		scalarMultBase: x,
-		utils: T,
+		scalarMultBase: re,
+		utils: w,
 		GuBytes: g.slice(),
-		lengths: re
+		lengths: ie
 	});
 }
 // node_modules/@hpke/common/esm/src/curve/x25519.js
-var di = 1n, fi = 2n, pi = 3n, mi = 5n, hi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
-function gi(e) {
-	let t = 10n, n = 80n, r = hi, i = e * e % r * e % r, a = ai(ai(i, fi, r) * i % r, di, r) * e % r, o = ai(a, mi, r) * a % r, s = ai(o, t, r) * o % r, c = ai(s, 20n, r) * s % r, l = ai(c, 40n, r) * c % r;
+var fi = 1n, pi = 2n, mi = 3n, hi = 5n, gi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n;
+function _i(e) {
+	let t = 10n, n = 80n, r = gi, i = e * e % r * e % r, a = oi(oi(i, pi, r) * i % r, fi, r) * e % r, o = oi(a, hi, r) * a % r, s = oi(o, t, r) * o % r, c = oi(s, 20n, r) * s % r, l = oi(c, 40n, r) * c % r;
 	return {
-		pow_p_5_8: ai(ai(ai(ai(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, fi, r) * e % r,
+		pow_p_5_8: oi(oi(oi(oi(l, n, r) * l % r, n, r) * l % r, t, r) * o % r, pi, r) * e % r,
 		b2: i
 	};
 }
-function _i(e) {
+function vi(e) {
 	return e[0] &= 248, e[31] &= 127, e[31] |= 64, e;
 }
-var vi = /* @__PURE__ */ (() => {
-	let e = hi;
-	return ui({
+var yi = /* @__PURE__ */ (() => {
+	let e = gi;
+	return di({
 		P: e,
 		type: "x25519",
 		powPminus2: (t) => {
-			let { pow_p_5_8: n, b2: r } = gi(t);
-			return ii(ai(n, pi, e) * r, e);
+			let { pow_p_5_8: n, b2: r } = _i(t);
+			return ai(oi(n, mi, e) * r, e);
 		},
-		adjustScalarBytes: _i
+		adjustScalarBytes: vi
 	});
-})(), yi = /* @__PURE__ */ n({
-	createKem: () => bi,
-	derivePublicKey: () => xi
+})(), bi = /* @__PURE__ */ n({
+	createKem: () => xi,
+	derivePublicKey: () => Si
 });
-function bi() {
-	let e = new Dr(), t = new Ar(lr.DhkemX25519HkdfSha256, new Gr("X25519", 32, vi, e), e);
+function xi() {
+	let e = new Or(), t = new jr(ur.DhkemX25519HkdfSha256, new Kr("X25519", 32, yi, e), e);
 	return Object.assign(t, {
 		secretSize: 32,
 		encSize: 32,
@@ -3155,23 +3158,23 @@ function bi() {
 		privateKeySize: 32
 	});
 }
-var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, wi = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, Ti = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, Ei = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, Di = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, Oi = Ci - 1n, ki = Si({
-	p: Ci,
-	n: wi,
+var Si = async (e) => yi.getPublicKey(e), Ci = Object.freeze, wi = 57896044618658097711785492504343953926634992332820282019728792003956564819949n, Ti = 7237005577332262213973186563042994240857116359379907606001950938285454250989n, Ei = 37095705934669439343138083508754565189542113879843219016388785533085940283555n, Di = 15112221349535400772501151409588531511454012693041857206046113283949847762202n, Oi = 46316835694926478169428394003475163141307993866256225615783033603165251855960n, ki = wi - 1n, Ai = Ci({
+	p: wi,
+	n: Ti,
 	h: 8n,
-	a: Oi,
-	d: Ti,
-	Gx: Ei,
-	Gy: Di
-}), Ai = 32, ji = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, Mi = (e, t, n = "") => {
-	if (ji(e) && (t === void 0 || e.length === t)) return e;
-	let r = ji(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
+	a: ki,
+	d: Ei,
+	Gx: Di,
+	Gy: Oi
+}), ji = 32, Mi = (e) => e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array" && e.BYTES_PER_ELEMENT === 1, Ni = (e, t, n = "") => {
+	if (Mi(e) && (t === void 0 || e.length === t)) return e;
+	let r = Mi(e), i = t === void 0 ? "" : ` of length ${t}`, a = r ? `length=${e.length}` : `type=${typeof e}`, o = (n ? `"${n}" ` : "") + "expected Uint8Array" + i + ", got " + a;
 	throw r ? RangeError(o) : TypeError(o);
-}, Ni = (e, t = "", n) => Uint8Array.from(Mi(e, n, t)), Pi = (e, t) => e.toString(16).padStart(t, "0"), Fi = (e) => {
+}, Pi = (e, t = "", n) => Uint8Array.from(Ni(e, n, t)), Fi = (e, t) => e.toString(16).padStart(t, "0"), Ii = (e) => {
 	let t = "";
-	for (let n of Mi(e)) t += Pi(n, 2);
+	for (let n of Ni(e)) t += Fi(n, 2);
 	return t;
-}, Ii = (e) => {
+}, Li = (e) => {
 	let t = "hex invalid";
 	if (typeof e != "string") throw TypeError(t);
 	if (e.length % 2 || !/^[\da-f]*$/i.test(e)) throw RangeError(t);
@@ -3181,42 +3184,42 @@ var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 5789604461865
 		n[t] = ((i & 15) + (i >> 6) * 9) * 16 + (a & 15) + (a >> 6) * 9;
 	}
 	return n;
-}, Li = (...e) => {
+}, Ri = (...e) => {
 	let t = 0;
-	for (let n of e) t += Mi(n).length;
+	for (let n of e) t += Ni(n).length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
-}, Ri = (e = Ai) => {
+}, zi = (e = ji) => {
 	let t = globalThis?.crypto;
 	if (typeof t?.getRandomValues != "function") throw Error("crypto.getRandomValues must be defined, consider polyfill");
 	return t.getRandomValues(new Uint8Array(e));
-}, zi = (e, t, n, r = "bad number: out of range") => {
+}, Bi = (e, t, n, r = "bad number: out of range") => {
 	if (typeof e != "bigint") throw TypeError(r);
 	if (t <= e && e < n) return e;
 	throw RangeError(r);
-}, A = (e, t = Ci) => (e %= t) >= 0n ? e : t + e, Bi = (1n << 255n) - 1n, j = (e) => {
+}, k = (e, t = wi) => (e %= t) >= 0n ? e : t + e, Vi = (1n << 255n) - 1n, A = (e) => {
 	if (e < 0n) throw RangeError("negative coordinate");
-	let t = (e >> 255n) * 19n + (e & Bi);
-	return t = (t >> 255n) * 19n + (t & Bi), t % Ci;
-}, Vi = (e) => A(e, wi), Hi = (e, t) => {
+	let t = (e >> 255n) * 19n + (e & Vi);
+	return t = (t >> 255n) * 19n + (t & Vi), t % wi;
+}, Hi = (e) => k(e, Ti), Ui = (e, t) => {
 	if (e === 0n) throw Error("invert: expected non-zero number");
 	if (t <= 1n) throw Error("invert: expected modulus > 1, got " + t);
-	let n = A(e, t), r = t, i = 0n, a = 1n;
+	let n = k(e, t), r = t, i = 0n, a = 1n;
 	for (; n !== 0n;) {
 		let e = r / n, t = r - n * e, o = i - a * e;
 		r = n, n = t, i = a, a = o;
 	}
 	if (r !== 1n) throw Error("invert: does not exist");
-	return A(i, t);
-}, Ui = (e) => {
-	let t = fa[e];
+	return k(i, t);
+}, Wi = (e) => {
+	let t = pa[e];
 	if (typeof t != "function") throw Error("hashes." + e + " not set");
 	return t;
-}, Wi = async (e, ...t) => Mi(await Ui(e)(Li(...t)), 64, "digest"), Gi = (e) => {
-	if (e instanceof qi) return e;
+}, Gi = async (e, ...t) => Ni(await Wi(e)(Ri(...t)), 64, "digest"), Ki = (e) => {
+	if (e instanceof Ji) return e;
 	throw TypeError("Point expected");
-}, Ki = 2n ** 256n, qi = class e {
+}, qi = 2n ** 256n, Ji = class e {
 	static BASE;
 	static ZERO;
 	X;
@@ -3224,28 +3227,28 @@ var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 5789604461865
 	Z;
 	T;
 	constructor(e, t, n, r) {
-		let i = Ki;
-		this.X = zi(e, 0n, i), this.Y = zi(t, 0n, i), this.Z = zi(n, 1n, i), this.T = zi(r, 0n, i), Si(this);
+		let i = qi;
+		this.X = Bi(e, 0n, i), this.Y = Bi(t, 0n, i), this.Z = Bi(n, 1n, i), this.T = Bi(r, 0n, i), Ci(this);
 	}
 	static CURVE() {
-		return ki;
+		return Ai;
 	}
 	static fromAffine(t) {
-		return new e(t.x, t.y, 1n, j(t.x * t.y));
+		return new e(t.x, t.y, 1n, A(t.x * t.y));
 	}
 	static fromBytes(t, n = !1) {
-		let r = Ni(t, "point", Ai), i = r[31];
+		let r = Pi(t, "point", ji), i = r[31];
 		r[31] = i & -129;
-		let a = Zi(r);
-		n || zi(a, 0n, Ci);
-		let o = j(a * a), { isValid: s, value: c } = ta(A(o - 1n), j(Ti * o + 1n));
+		let a = Qi(r);
+		n || Bi(a, 0n, wi);
+		let o = A(a * a), { isValid: s, value: c } = na(k(o - 1n), A(Ei * o + 1n));
 		if (!s) throw Error("bad point: y not sqrt");
 		let l = !!(i & 128);
 		if (!n && c === 0n && l) throw Error("bad point: x==0, isLastByteOdd");
-		return l !== !!(c & 1n) && (c = A(-c)), new e(c, a, 1n, j(c * a));
+		return l !== !!(c & 1n) && (c = k(-c)), new e(c, a, 1n, A(c * a));
 	}
 	static fromHex(t, n) {
-		return e.fromBytes(Ii(t), n);
+		return e.fromBytes(Li(t), n);
 	}
 	get x() {
 		return this.toAffine().x;
@@ -3254,39 +3257,39 @@ var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 5789604461865
 		return this.toAffine().y;
 	}
 	assertValidity() {
-		let e = Oi, t = Ti, n = this;
+		let e = ki, t = Ei, n = this;
 		if (n.is0()) throw Error("bad point: ZERO");
-		let { X: r, Y: i, Z: a, T: o } = n, s = j(r * r), c = j(i * i), l = j(a * a), u = j(l * l);
-		if (j(l * (j(s * e) + c)) !== A(u + j(t * j(s * c)))) throw Error("bad point: equation left != right (1)");
-		if (j(r * i) !== j(a * o)) throw Error("bad point: equation left != right (2)");
+		let { X: r, Y: i, Z: a, T: o } = n, s = A(r * r), c = A(i * i), l = A(a * a), u = A(l * l);
+		if (A(l * (A(s * e) + c)) !== k(u + A(t * A(s * c)))) throw Error("bad point: equation left != right (1)");
+		if (A(r * i) !== A(a * o)) throw Error("bad point: equation left != right (2)");
 		return this;
 	}
 	equals(e) {
-		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Gi(e);
-		return j(t * o) === j(i * r) && j(n * o) === j(a * r);
+		let { X: t, Y: n, Z: r } = this, { X: i, Y: a, Z: o } = Ki(e);
+		return A(t * o) === A(i * r) && A(n * o) === A(a * r);
 	}
 	is0() {
-		return this.equals(Yi);
+		return this.equals(Xi);
 	}
 	negate() {
-		return new e(A(-this.X), this.Y, this.Z, A(-this.T));
+		return new e(k(-this.X), this.Y, this.Z, k(-this.T));
 	}
 	double() {
-		let { X: t, Y: n, Z: r } = this, i = Oi, a = j(t * t), o = j(n * n), s = j(2n * r * r), c = j(i * a), l = A(t + n), u = A(j(l * l) - a - o), d = A(c + o), f = A(d - s), p = A(c - o), m = j(u * f), h = j(d * p), g = j(u * p), _ = j(f * d);
+		let { X: t, Y: n, Z: r } = this, i = ki, a = A(t * t), o = A(n * n), s = A(2n * r * r), c = A(i * a), l = k(t + n), u = k(A(l * l) - a - o), d = k(c + o), f = k(d - s), p = k(c - o), m = A(u * f), h = A(d * p), g = A(u * p), _ = A(f * d);
 		return new e(m, h, _, g);
 	}
 	add(t) {
-		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Gi(t), u = Oi, d = Ti, f = j(n * o), p = j(r * s), m = j(j(a * d) * l), h = j(i * c), g = A(j(A(n + r) * A(o + s)) - f - p), _ = A(h - m), ee = A(h + m), te = A(p - j(u * f)), ne = j(g * _), v = j(ee * te), y = j(g * te), b = j(_ * ee);
+		let { X: n, Y: r, Z: i, T: a } = this, { X: o, Y: s, Z: c, T: l } = Ki(t), u = ki, d = Ei, f = A(n * o), p = A(r * s), m = A(A(a * d) * l), h = A(i * c), g = k(A(k(n + r) * k(o + s)) - f - p), _ = k(h - m), ee = k(h + m), te = k(p - A(u * f)), ne = A(g * _), v = A(ee * te), y = A(g * te), b = A(_ * ee);
 		return new e(ne, v, b, y);
 	}
 	subtract(e) {
-		return this.add(Gi(e).negate());
+		return this.add(Ki(e).negate());
 	}
 	multiply(e, t = !0) {
-		if (!t && e === 0n || (zi(e, 1n, wi), !t && this.is0())) return Yi;
+		if (!t && e === 0n || (Bi(e, 1n, Ti), !t && this.is0())) return Xi;
 		if (e === 1n) return this;
-		if (this.equals(Ji)) return va(e).p;
-		let n = Yi, r = Ji, i = this;
+		if (this.equals(Yi)) return ya(e).p;
+		let n = Xi, r = Yi, i = this;
 		for (let a = 0; t ? a < 256 : e > 0n; a++) e & 1n ? n = n.add(i) : t && (r = r.add(i)), i = i.double(), e >>= 1n;
 		return n;
 	}
@@ -3295,23 +3298,23 @@ var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 5789604461865
 	}
 	toAffine() {
 		let { X: e, Y: t, Z: n } = this;
-		if (this.equals(Yi)) return {
+		if (this.equals(Xi)) return {
 			x: 0n,
 			y: 1n
 		};
-		let r = Hi(n, Ci);
-		if (j(n * r) !== 1n) throw Error("invalid inverse");
+		let r = Ui(n, wi);
+		if (A(n * r) !== 1n) throw Error("invalid inverse");
 		return {
-			x: j(e * r),
-			y: j(t * r)
+			x: A(e * r),
+			y: A(t * r)
 		};
 	}
 	toBytes() {
-		let { x: e, y: t } = this.toAffine(), n = Xi(t);
+		let { x: e, y: t } = this.toAffine(), n = Zi(t);
 		return n[31] |= e & 1n ? 128 : 0, n;
 	}
 	toHex() {
-		return Fi(this.toBytes());
+		return Ii(this.toBytes());
 	}
 	clearCofactor() {
 		return this.multiply(8n, !1);
@@ -3320,27 +3323,27 @@ var xi = async (e) => vi.getPublicKey(e), Si = Object.freeze, Ci = 5789604461865
 		return this.clearCofactor().is0();
 	}
 	isTorsionFree() {
-		return this.multiply(wi / 2n, !1).double().add(this).is0();
+		return this.multiply(Ti / 2n, !1).double().add(this).is0();
 	}
-}, Ji = new qi(Ei, Di, 1n, A(Ei * Di)), Yi = new qi(0n, 1n, 1n, 0n);
-qi.BASE = Ji, qi.ZERO = Yi;
-var Xi = (e) => Ii(Pi(zi(e, 0n, Ki), 64)).reverse(), Zi = (e) => BigInt("0x" + Fi(Uint8Array.from(Mi(e)).reverse())), Qi = (e, t) => {
+}, Yi = new Ji(Di, Oi, 1n, k(Di * Oi)), Xi = new Ji(0n, 1n, 1n, 0n);
+Ji.BASE = Yi, Ji.ZERO = Xi;
+var Zi = (e) => Li(Fi(Bi(e, 0n, qi), 64)).reverse(), Qi = (e) => BigInt("0x" + Ii(Uint8Array.from(Ni(e)).reverse())), $i = (e, t) => {
 	let n = e;
-	for (; t-- > 0;) n = j(n * n);
+	for (; t-- > 0;) n = A(n * n);
 	return n;
-}, $i = (e) => {
-	let t = j(j(e * e) * e), n = j(Qi(j(Qi(t, 2) * t), 1) * e), r = j(Qi(n, 5) * n), i = j(Qi(r, 10) * r), a = j(Qi(i, 20) * i), o = j(Qi(a, 40) * a);
-	return j(Qi(j(Qi(j(Qi(j(Qi(o, 80) * o), 80) * o), 10) * r), 2) * e);
-}, ea = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, ta = (e, t) => {
-	let n = j(t * j(t * t)), r = j(e * j(n * $i(j(e * j(j(n * n) * t))))), i = j(t * j(r * r)), a = r, o = j(r * ea), s = i === e, c = i === A(-e), l = i === A(-e * ea);
-	return s && (r = a), (c || l) && (r = o), (A(r) & 1n) == 1n && (r = A(-r)), {
+}, ea = (e) => {
+	let t = A(A(e * e) * e), n = A($i(A($i(t, 2) * t), 1) * e), r = A($i(n, 5) * n), i = A($i(r, 10) * r), a = A($i(i, 20) * i), o = A($i(a, 40) * a);
+	return A($i(A($i(A($i(A($i(o, 80) * o), 80) * o), 10) * r), 2) * e);
+}, ta = 19681161376707505956807079304988542015446066515923890162744021073123829784752n, na = (e, t) => {
+	let n = A(t * A(t * t)), r = A(e * A(n * ea(A(e * A(A(n * n) * t))))), i = A(t * A(r * r)), a = r, o = A(r * ta), s = i === e, c = i === k(-e), l = i === k(-e * ta);
+	return s && (r = a), (c || l) && (r = o), (k(r) & 1n) == 1n && (r = k(-r)), {
 		isValid: s || c,
 		value: r
 	};
-}, na = (e) => Vi(Zi(e)), ra = (e) => {
-	let t = Ni(e), n = t.slice(0, 32);
+}, ra = (e) => Hi(Qi(e)), ia = (e) => {
+	let t = Pi(e), n = t.slice(0, 32);
 	n[0] &= 248, n[31] &= 127, n[31] |= 64;
-	let r = t.slice(32), i = na(n), a = Ji.multiply(i);
+	let r = t.slice(32), i = ra(n), a = Yi.multiply(i);
 	return {
 		head: n,
 		prefix: r,
@@ -3348,77 +3351,77 @@ var Xi = (e) => Ii(Pi(zi(e, 0n, Ki), 64)).reverse(), Zi = (e) => BigInt("0x" + F
 		point: a,
 		pointBytes: a.toBytes()
 	};
-}, ia = (e) => Wi("sha512Async", Mi(e, Ai, "secretKey")).then(ra), aa = (e) => ia(e).then((e) => e.pointBytes), oa = async (e) => e[1](await Wi("sha512Async", e[0])), sa = (e, t, n) => {
-	let { pointBytes: r, scalar: i } = e, a = na(t), o = Ji.multiply(a).toBytes();
-	return [Li(o, r, n), (e) => {
-		let t = Vi(a + na(e) * i);
-		return Mi(Li(o, Xi(t)), 64);
+}, aa = (e) => Gi("sha512Async", Ni(e, ji, "secretKey")).then(ia), oa = (e) => aa(e).then((e) => e.pointBytes), sa = async (e) => e[1](await Gi("sha512Async", e[0])), ca = (e, t, n) => {
+	let { pointBytes: r, scalar: i } = e, a = ra(t), o = Yi.multiply(a).toBytes();
+	return [Ri(o, r, n), (e) => {
+		let t = Hi(a + ra(e) * i);
+		return Ni(Ri(o, Zi(t)), 64);
 	}];
-}, ca = async (e, t) => {
-	let n = Ni(e, "message"), r = await ia(t);
-	return oa(sa(r, await Wi("sha512Async", r.prefix, n), n));
-}, la = (e) => {
+}, la = async (e, t) => {
+	let n = Pi(e, "message"), r = await aa(t);
+	return sa(ca(r, await Gi("sha512Async", r.prefix, n), n));
+}, ua = (e) => {
 	if (typeof e != "object" || !e) throw TypeError("expected valid options object");
 	return e.zip215 ?? !0;
-}, ua = (e, t, n, r) => {
-	e = Mi(e, 64, "signature"), t = Mi(t, void 0, "message"), n = Mi(n, Ai, "publicKey");
-	let i = la(r), a = e.subarray(0, Ai), o = Zi(e.subarray(Ai, 64)), s, c, l, u = Uint8Array.of(), d = !1;
+}, da = (e, t, n, r) => {
+	e = Ni(e, 64, "signature"), t = Ni(t, void 0, "message"), n = Ni(n, ji, "publicKey");
+	let i = ua(r), a = e.subarray(0, ji), o = Qi(e.subarray(ji, 64)), s, c, l, u = Uint8Array.of(), d = !1;
 	try {
-		s = qi.fromBytes(n, i), c = qi.fromBytes(a, i), l = Ji.multiply(o, !1), u = Li(a, n, t), d = !0;
+		s = Ji.fromBytes(n, i), c = Ji.fromBytes(a, i), l = Yi.multiply(o, !1), u = Ri(a, n, t), d = !0;
 	} catch {}
 	return [u, (e) => {
 		if (!d || !i && s.isSmallOrder()) return !1;
-		let t = na(e);
+		let t = ra(e);
 		return c.add(s.multiply(t, !1)).subtract(l).clearCofactor().is0();
 	}];
-}, da = async (e, t, n, r = {}) => oa(ua(e, t, n, r)), fa = {
+}, fa = async (e, t, n, r = {}) => sa(da(e, t, n, r)), pa = {
 	sha512Async: async (e) => {
 		let t = globalThis?.crypto?.subtle;
 		if (!t) throw Error("crypto.subtle must be defined, consider polyfill");
-		return new Uint8Array(await t.digest("SHA-512", Li(e)));
+		return new Uint8Array(await t.digest("SHA-512", Ri(e)));
 	},
 	sha512: void 0
-}, pa = (e) => Mi(e === void 0 ? Ri() : e, Ai, "seed"), ma = async (e) => {
-	let t = pa(e);
+}, ma = (e) => Ni(e === void 0 ? zi() : e, ji, "seed"), ha = async (e) => {
+	let t = ma(e);
 	return {
 		secretKey: t,
-		publicKey: await aa(t)
+		publicKey: await oa(t)
 	};
-}, ha = () => {
-	let e = [], t = Ji, n;
+}, ga = () => {
+	let e = [], t = Yi, n;
 	for (let r = 0; r < 33; r++) {
 		n = t, e.push(n);
 		for (let r = 1; r < 128; r++) n = n.add(t), e.push(n);
 		t = n.double();
 	}
 	return e;
-}, ga = void 0, _a = (e, t) => {
+}, _a = void 0, va = (e, t) => {
 	let n = t.negate();
 	return e ? n : t;
-}, va = (e) => {
-	let t = ga ||= ha(), n = Yi, r = Ji;
+}, ya = (e) => {
+	let t = _a ||= ga(), n = Xi, r = Yi;
 	for (let i = 0; i < 33; i++) {
 		let a = Number(e & 255n);
 		e >>= 8n, a > 128 && (a -= 256, e += 1n);
 		let o = i * 128, s = o + Math.abs(a) - 1, c = i % 2 != 0, l = a < 0;
-		a === 0 ? r = r.add(_a(c, t[o])) : n = n.add(_a(l, t[s]));
+		a === 0 ? r = r.add(va(c, t[o])) : n = n.add(va(l, t[s]));
 	}
 	if (e !== 0n) throw Error("invalid wnaf");
 	return {
 		p: n,
 		f: r
 	};
-}, ya = /* @__PURE__ */ n({ ed25519: () => ba }), ba = {
+}, ba = /* @__PURE__ */ n({ ed25519: () => xa }), xa = {
 	async keygen() {
-		let { publicKey: e, secretKey: t } = await ma();
+		let { publicKey: e, secretKey: t } = await ha();
 		return {
 			publicKey: e,
 			signKey: t
 		};
 	},
-	sign: (e, t) => ca(t, e),
-	verify: (e, t, n) => da(n, t, e, { zip215: !1 })
-}, xa = (e) => e, Sa = {
+	sign: (e, t) => la(t, e),
+	verify: (e, t, n) => fa(n, t, e, { zip215: !1 })
+}, Sa = (e) => e, Ca = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -3427,22 +3430,22 @@ var Xi = (e) => Ii(Pi(zi(e, 0n, Ki), 64)).reverse(), Zi = (e) => BigInt("0x" + F
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", xa(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, xa(t)));
+		let n = await crypto.subtle.importKey("pkcs8", Sa(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Sa(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", xa(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, xa(n), xa(t));
+		let r = await crypto.subtle.importKey("raw", Sa(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, Sa(n), Sa(t));
 	}
-}, Ca;
-async function wa() {
-	let { publicKey: e, signKey: t } = await Sa.keygen();
-	return Sa.verify(e, e, await Sa.sign(t, e));
-}
+}, wa;
 async function Ta() {
-	return Ca ??= wa().catch(() => !1), await Ca ? Sa : (await ya).ed25519;
+	let { publicKey: e, signKey: t } = await Ca.keygen();
+	return Ca.verify(e, e, await Ca.sign(t, e));
 }
-var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
+async function Ea() {
+	return wa ??= Ta().catch(() => !1), await wa ? Ca : (await ba).ed25519;
+}
+var Da = async (...e) => (await Ea()).verify(...e), Oa = class extends cr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -3454,25 +3457,25 @@ var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = k(e);
+		}), this._rawKey = O(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: k(e),
-			additionalData: k(n)
+			iv: O(e),
+			additionalData: O(n)
 		};
-		return await this._api.encrypt(r, this._key, k(t));
+		return await this._api.encrypt(r, this._key, O(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: k(e),
-			additionalData: k(n)
+			iv: O(e),
+			additionalData: O(n)
 		};
-		return await this._api.decrypt(r, this._key, k(t));
+		return await this._api.decrypt(r, this._key, O(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -3481,15 +3484,15 @@ var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Kr);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, qr);
 	}
-}, Oa = class {
+}, ka = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ur.Aes128Gcm
+			value: dr.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3508,15 +3511,15 @@ var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
 		});
 	}
 	createEncryptionContext(e) {
-		return new Da(e);
+		return new Oa(e);
 	}
-}, ka = class extends Oa {
+}, Aa = class extends ka {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ur.Aes256Gcm
+			value: dr.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3534,13 +3537,13 @@ var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
 			value: 16
 		});
 	}
-}, Aa = class {
+}, ja = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ur.ExportOnly
+			value: dr.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3559,21 +3562,21 @@ var Ea = async (...e) => (await Ta()).verify(...e), Da = class extends sr {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new rr("Export only");
+		throw new ir("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function ja() {
+function Ma() {
 	return new Promise((e, t) => {
-		t(new rr("Not supported"));
+		t(new ir("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var Ma = new Uint8Array([
+var Na = new Uint8Array([
 	115,
 	101,
 	99
-]), Na = class {
+]), Pa = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -3593,21 +3596,21 @@ var Ma = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await ja();
+		return await Ma();
 	}
 	async open(e, t) {
-		return await ja();
+		return await Ma();
 	}
 	async export(e, t) {
-		let n = k(e);
-		if (n.byteLength > 8192) throw new qn("Too long exporter context");
+		let n = O(e);
+		if (n.byteLength > 8192) throw new Jn("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, Ma, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, Na, new Uint8Array(n), t);
 		} catch (e) {
-			throw new Qn(e);
+			throw new $n(e);
 		}
 	}
-}, Pa = class extends Na {}, Fa = class extends Na {
+}, Fa = class extends Pa {}, Ia = class extends Pa {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -3616,7 +3619,7 @@ var Ma = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, Ia = class extends Na {
+}, La = class extends Pa {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -3653,53 +3656,86 @@ var Ma = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = _r(e.seq, e.baseNonce.byteLength);
-		return Cr(e.baseNonce, t).buffer;
+		let t = vr(e.seq, e.baseNonce.byteLength);
+		return wr(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new tr("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new nr("Message limit reached");
 		e.seq += 1;
 	}
-}, La = function(e, t, n, r) {
+}, Ra = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ra = function(e, t, n, r, i) {
+}, za = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, za, Ba = class {
+}, Ba, Va = class {
 	constructor() {
-		za.set(this, Promise.resolve());
+		Ba.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = La(this, za, "f");
-		return Ra(this, za, t, "f"), await n, e;
+		}), n = Ra(this, Ba, "f");
+		return za(this, Ba, t, "f"), await n, e;
 	}
 };
-za = /* @__PURE__ */ new WeakMap();
+Ba = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var Va = function(e, t, n, r) {
+var Ha = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ha = function(e, t, n, r, i) {
+}, Ua = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Ua, Wa = class extends Ia {
+}, Wa, Ga = class extends La {
 	constructor() {
-		super(...arguments), Ua.set(this, void 0);
+		super(...arguments), Wa.set(this, void 0);
 	}
-	async open(e, t = O.buffer) {
-		Ha(this, Ua, Va(this, Ua, "f") ?? new Ba(), "f");
-		let n = await Va(this, Ua, "f").lock(), r;
+	async open(e, t = D.buffer) {
+		Ua(this, Wa, Ha(this, Wa, "f") ?? new Va(), "f");
+		let n = await Ha(this, Wa, "f").lock(), r;
 		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), k(e), k(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), O(e), O(t));
+		} catch (e) {
+			throw new tr(e);
+		} finally {
+			n();
+		}
+		return this.incrementSeq(this._ctx), r;
+	}
+};
+Wa = /* @__PURE__ */ new WeakMap();
+// node_modules/@hpke/core/esm/src/senderContext.js
+var Ka = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, qa = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, Ja, Ya = class extends La {
+	constructor(e, t, n, r) {
+		super(e, t, n), Object.defineProperty(this, "enc", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Ja.set(this, void 0), this.enc = r;
+	}
+	async seal(e, t = D.buffer) {
+		qa(this, Ja, Ka(this, Ja, "f") ?? new Va(), "f");
+		let n = await Ka(this, Ja, "f").lock(), r;
+		try {
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), O(e), O(t));
 		} catch (e) {
 			throw new er(e);
 		} finally {
@@ -3708,42 +3744,9 @@ var Va = function(e, t, n, r) {
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-Ua = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/senderContext.js
-var Ga = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ka = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, qa, Ja = class extends Ia {
-	constructor(e, t, n, r) {
-		super(e, t, n), Object.defineProperty(this, "enc", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), qa.set(this, void 0), this.enc = r;
-	}
-	async seal(e, t = O.buffer) {
-		Ka(this, qa, Ga(this, qa, "f") ?? new Ba(), "f");
-		let n = await Ga(this, qa, "f").lock(), r;
-		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), k(e), k(t));
-		} catch (e) {
-			throw new $n(e);
-		} finally {
-			n();
-		}
-		return this.incrementSeq(this._ctx), r;
-	}
-};
-qa = /* @__PURE__ */ new WeakMap();
+Ja = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var Ya = new Uint8Array([
+var Xa = new Uint8Array([
 	98,
 	97,
 	115,
@@ -3754,11 +3757,11 @@ var Ya = new Uint8Array([
 	110,
 	99,
 	101
-]), Xa = new Uint8Array([
+]), Za = new Uint8Array([
 	101,
 	120,
 	112
-]), Za = new Uint8Array([
+]), Qa = new Uint8Array([
 	105,
 	110,
 	102,
@@ -3768,11 +3771,11 @@ var Ya = new Uint8Array([
 	97,
 	115,
 	104
-]), Qa = new Uint8Array([
+]), $a = new Uint8Array([
 	107,
 	101,
 	121
-]), $a = new Uint8Array([
+]), eo = new Uint8Array([
 	112,
 	115,
 	107,
@@ -3784,14 +3787,14 @@ var Ya = new Uint8Array([
 	97,
 	115,
 	104
-]), eo = new Uint8Array([
+]), to = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), to = new Uint8Array([
+]), no = new Uint8Array([
 	72,
 	80,
 	75,
@@ -3802,7 +3805,7 @@ var Ya = new Uint8Array([
 	0,
 	0,
 	0
-]), no = class extends sr {
+]), ro = class extends cr {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -3824,10 +3827,10 @@ var Ya = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new qn("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new qn("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new qn("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(to), this._suiteId.set(_r(this._kem.id, 2), 4), this._suiteId.set(_r(this._kdf.id, 2), 6), this._suiteId.set(_r(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new Jn("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new Jn("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Jn("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(no), this._suiteId.set(vr(this._kem.id, 2), 4), this._suiteId.set(vr(this._kdf.id, 2), 6), this._suiteId.set(vr(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -3841,32 +3844,32 @@ var Ya = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? cr.Base : cr.Auth : e.senderKey === void 0 ? cr.Psk : cr.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? lr.Base : lr.Auth : e.senderKey === void 0 ? lr.Psk : lr.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? cr.Base : cr.Auth : e.senderPublicKey === void 0 ? cr.Psk : cr.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? lr.Base : lr.Auth : e.senderPublicKey === void 0 ? lr.Psk : lr.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = O.buffer) {
+	async seal(e, t, n = D.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = O.buffer) {
+	async open(e, t, n = D.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? O : Tr(n.psk.id), i = await this._kdf.labeledExtract(O, $a, r), a = n.info === void 0 ? O : Tr(n.info), o = await this._kdf.labeledExtract(O, Za, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? D : Er(n.psk.id), i = await this._kdf.labeledExtract(D, eo, r), a = n.info === void 0 ? D : Er(n.info), o = await this._kdf.labeledExtract(D, Qa, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? O : Tr(n.psk.key), l = this._kdf.buildLabeledIkm(eo, c), u = this._kdf.buildLabeledInfo(Xa, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === ur.ExportOnly) return {
+		let c = n.psk === void 0 ? D : Er(n.psk.key), l = this._kdf.buildLabeledIkm(to, c), u = this._kdf.buildLabeledInfo(Za, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === dr.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(Qa, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Ya, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo($a, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Xa, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -3877,28 +3880,28 @@ var Ya = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new Fa(this._api, this._kdf, i.exporterSecret, n) : new Ja(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new Ia(this._api, this._kdf, i.exporterSecret, n) : new Ya(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new Pa(this._api, this._kdf, r.exporterSecret) : new Wa(this._api, this._kdf, r);
+		return r.key === void 0 ? new Fa(this._api, this._kdf, r.exporterSecret) : new Ga(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new qn("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Jn("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new qn("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new qn("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new qn("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new Jn("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new Jn("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new Jn("Too long psk.id");
 		}
 	}
-}, ro = class extends Ar {
+}, io = class extends jr {
 	constructor() {
-		let e = new Dr(), t = new Ur(lr.DhkemP256HkdfSha256, e);
-		super(lr.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new Or(), t = new Wr(ur.DhkemP256HkdfSha256, e);
+		super(ur.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: lr.DhkemP256HkdfSha256
+			value: ur.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -3921,7 +3924,7 @@ var Ya = new Uint8Array([
 			value: 32
 		});
 	}
-}, io = class extends no {}, ao = class extends ro {}, oo = class extends Dr {}, so = "X25519", co = new Uint8Array([
+}, ao = class extends ro {}, oo = class extends io {}, so = class extends Or {}, co = "X25519", lo = new Uint8Array([
 	48,
 	46,
 	2,
@@ -3938,10 +3941,10 @@ var Ya = new Uint8Array([
 	34,
 	4,
 	32
-]), lo = /* @__PURE__ */ (() => {
+]), uo = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), uo = class extends sr {
+})(), fo = class extends cr {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -3973,22 +3976,22 @@ var Ya = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: so }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = co;
+		}), this._alg = { name: co }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = lo;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(k(e), !0);
+			return await this._importRawKey(O(e), !0);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Xn(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -3996,17 +3999,17 @@ var Ya = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return yr(t.d).buffer;
+			return br(t.d).buffer;
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(k(e), !1);
+			return await this._importRawKey(O(e), !1);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Xn(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -4016,27 +4019,27 @@ var Ya = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new Yn(e);
+			throw new Xn(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(so, !0, jr);
+			return await this._api.generateKey(co, !0, Mr);
 		} catch (e) {
-			throw new rr(e);
+			throw new ir(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = k(e), n = await this._hkdf.labeledExtract(O, Mr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Nr, O, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = O(e), n = await this._hkdf.labeledExtract(D, Nr, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Pr, D, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new nr(e);
+			throw new rr(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -4046,13 +4049,13 @@ var Ya = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", lo.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: so,
+				let t = await this._api.importKey("raw", uo.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: co,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new Yn(e);
+				throw new Xn(e);
 			}
 		}
 	}
@@ -4060,11 +4063,11 @@ var Ya = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: so,
+				name: co,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new Jn(e);
+			throw new Yn(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -4074,26 +4077,26 @@ var Ya = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== so) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== co) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, jr);
+		return await this._api.importKey("jwk", e, this._alg, !0, Mr);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, jr);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Mr);
 	}
-}, fo = class extends Ar {
+}, po = class extends jr {
 	constructor() {
-		let e = new Dr();
-		super(lr.DhkemX25519HkdfSha256, new uo(e), e), Object.defineProperty(this, "id", {
+		let e = new Or();
+		super(ur.DhkemX25519HkdfSha256, new fo(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: lr.DhkemX25519HkdfSha256
+			value: ur.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -4118,26 +4121,26 @@ var Ya = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function M(e) {
+function j(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function po(e) {
+function mo(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function mo(e) {
+function ho(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function ho(e) {
+function go(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -4145,102 +4148,102 @@ function ho(e) {
 		return n;
 	}
 }
-function go(e, t) {
+function _o(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function _o(e) {
+function vo(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function vo(e, t) {
+function yo(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, po(n));
+			let r = await e.digest(t, mo(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await yo(n, t), po(r));
+			let i = await e.sign("HMAC", await bo(n, t), mo(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await yo(n, t), po(r), po(i));
+			return e.verify("HMAC", await bo(n, t), mo(r), mo(i));
 		}
 	};
 }
-function yo(e, t) {
-	return crypto.subtle.importKey("raw", po(e), {
+function bo(e, t) {
+	return crypto.subtle.importKey("raw", mo(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function bo(e) {
+function xo(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(M(t), M(n));
+			let r = await e.extract(j(t), j(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(M(t), M(n), r);
+			let i = await e.expand(j(t), j(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var xo = { randomBytes(e) {
+var So = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, So = class extends Error {
+} }, Co = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, N = class extends So {
+}, M = class extends Co {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, Co = class extends So {
+}, wo = class extends Co {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, wo = class extends So {
+}, To = class extends Co {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, To = class extends So {
+}, Eo = class extends Co {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, Eo = class extends So {
+}, Do = class extends Co {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, P = class extends So {
+}, N = class extends Co {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function Do(e, t, n) {
+async function Oo(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: M(t),
-					info: M(i)
-				}, M(r), a ? M(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: j(t),
+					info: j(i)
+				}, j(r), a ? j(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new Eo(`${e}`);
+				throw new Do(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: M(r)
-			}, M(t), i ? M(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: j(r)
+			}, j(t), i ? j(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -4249,38 +4252,38 @@ async function Do(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: M(i)
+				info: j(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(M(t), r))
+				secret: new Uint8Array(await a.export(j(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: M(a),
-					enc: M(r)
+					info: j(a),
+					enc: j(r)
 				});
-				return new Uint8Array(await o.export(M(t), i));
+				return new Uint8Array(await o.export(j(t), i));
 			} catch (e) {
-				throw new Eo(`${e}`);
+				throw new Do(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Oo(t) : t;
-				return await n.kem.deserializePrivateKey(M(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? ko(t) : t;
+				return await n.kem.deserializePrivateKey(j(r));
 			} catch (e) {
-				throw new Eo(`${e}`);
+				throw new Do(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(M(e));
+				return await n.kem.deserializePublicKey(j(e));
 			} catch (e) {
-				throw new Eo(`${e}`);
+				throw new Do(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -4296,11 +4299,11 @@ async function Do(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new Eo(`${e}`);
+				throw new Do(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(M(e));
+			let t = await n.kem.deriveKeyPair(j(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -4317,34 +4320,34 @@ async function Do(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function Oo(e) {
+function ko(e) {
 	let t = 66 - e.byteLength;
-	return go(new Uint8Array(t), e);
+	return _o(new Uint8Array(t), e);
 }
 // src/lib/e2ee/suite.ts
-var ko = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Ao = (e) => e, jo = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", Ao(t), "AES-GCM", !1, [e]), o = {
+var Ao = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", jo = (e) => e, Mo = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", jo(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: Ao(n),
-		additionalData: Ao(r)
+		iv: jo(n),
+		additionalData: jo(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, Ao(i)));
-}, Mo = {
-	encrypt: jo("encrypt"),
-	decrypt: jo("decrypt")
-}, No = y(v("HPKE-v1KEM"), b(32, 2));
-function Po(e) {
+	return new Uint8Array(await crypto.subtle[e](o, a, jo(i)));
+}, No = {
+	encrypt: Mo("encrypt"),
+	decrypt: Mo("decrypt")
+}, Po = y(v("HPKE-v1KEM"), b(32, 2));
+function Fo(e) {
 	let t = /* @__PURE__ */ new WeakMap();
 	return {
 		...e,
 		async deriveKeyPair(n) {
-			let r = await e.deriveKeyPair(n), i = y(No, v("dkp_prk"), n);
+			let r = await e.deriveKeyPair(n), i = y(Po, v("dkp_prk"), n);
 			return t.set(r.privateKey, await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveBits"]).finally(() => i.fill(0))), r;
 		},
 		async exportPrivateKey(n) {
 			let r = t.get(n);
 			if (!r) return e.exportPrivateKey(n);
-			let i = y(b(32, 2), No, v("sk"));
+			let i = y(b(32, 2), Po, v("sk"));
 			return new Uint8Array(await crypto.subtle.deriveBits({
 				name: "HKDF",
 				hash: "SHA-256",
@@ -4354,66 +4357,66 @@ function Po(e) {
 		}
 	};
 }
-var Fo = {
-	createKem: () => new fo(),
+var Io = {
+	createKem: () => new po(),
 	async derivePublicKey(e) {
-		let t = new fo(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
+		let t = new po(), n = await t.deserializePublicKey(Uint8Array.from({ length: 32 }, (e, t) => t === 0 ? 9 : 0));
 		return new Uint8Array(await crypto.subtle.deriveBits({
 			name: "X25519",
 			public: n
 		}, await t.deserializePrivateKey(e), 256));
 	}
-}, Io;
-async function Lo() {
-	let e = Fo.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await Fo.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
+}, Lo;
+async function Ro() {
+	let e = Io.createKem(), { privateKey: t, publicKey: n } = await e.generateKeyPair(), r = await Io.derivePublicKey(new Uint8Array(await e.serializePrivateKey(t)));
 	return await e.deriveKeyPair(r), r.join() === new Uint8Array(await e.serializePublicKey(n)).join();
 }
-async function Ro() {
-	return Io ??= Lo().catch(() => !1), await Io ? Fo : yi;
-}
 async function zo() {
-	let [e, t] = await Promise.all([Ro(), Ta()]), n = new io({
+	return Lo ??= Ro().catch(() => !1), await Lo ? Io : bi;
+}
+async function Bo() {
+	let [e, t] = await Promise.all([zo(), Ea()]), n = new ao({
 		kem: e.createKem(),
-		kdf: new oo(),
-		aead: new Oa()
+		kdf: new so(),
+		aead: new ka()
 	});
 	return {
-		name: ko,
-		kdf: bo(new oo()),
-		hash: vo(crypto.subtle, "SHA-256"),
-		hpke: Po(await Do({
+		name: Ao,
+		kdf: xo(new so()),
+		hash: yo(crypto.subtle, "SHA-256"),
+		hpke: Fo(await Oo({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, Mo, n)),
+		}, No, n)),
 		signature: t,
-		rng: xo
+		rng: So
 	};
 }
-async function Bo(e) {
-	return (await Ro()).derivePublicKey(e);
+async function Vo(e) {
+	return (await zo()).derivePublicKey(e);
 }
 // src/lib/e2ee/chatkeys.ts
-var Vo = 16, Ho = 12, Uo = 1024, Wo = /* @__PURE__ */ new Uint8Array();
-async function Go(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ho));
-	return y(r, await Mo.encrypt(e, r, t, n));
+var Ho = 16, Uo = 12, Wo = 1024, Go = /* @__PURE__ */ new Uint8Array();
+async function Ko(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Uo));
+	return y(r, await No.encrypt(e, r, t, n));
 }
-var Ko = class {
+var qo = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Uo) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Wo) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await Go(e, Wo, t);
-		return t.fill(0), C(n);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await Ko(e, Go, t);
+		return t.fill(0), S(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new E(w(t)), i = await Mo.decrypt(e, r.take(Ho), Wo, r.take(r.left));
-		for (let e = new E(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(Vo)];
+		let r = new T(C(t)), i = await No.decrypt(e, r.take(Uo), Go, r.take(r.left));
+		for (let e = new T(i); e.left > 0;) {
+			let [t, r] = [e.integer(4), e.take(Ho)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -4422,20 +4425,20 @@ var Ko = class {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return C(y(i, await Go(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return S(y(i, await Ko(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new E(w(t)), r = n.integer(4), i = n.take(Ho), a = this.keys.get(r);
+		let n = new T(C(t)), r = n.integer(4), i = n.take(Uo), a = this.keys.get(r);
 		return a ? {
-			fields: jt(await Mo.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
-			nonce: re(i)
+			fields: Mt(await No.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			nonce: ie(i)
 		} : null;
 	}
 	erase() {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, F = {
+}, P = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -4453,16 +4456,16 @@ var Ko = class {
 	permitted: 160,
 	excluded: 161
 };
-function qo(e) {
+function Jo(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw T();
+			if (t < 1 || t > 3) throw w();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw T();
+		if (n + a > e.length) throw w();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -4471,53 +4474,53 @@ function qo(e) {
 	}
 	return t;
 }
-function I(e, t) {
-	return qo(Jo(e, t));
+function F(e, t) {
+	return Jo(I(e, t));
 }
-function Jo(e, t) {
-	if (e?.tag !== t) throw T();
+function I(e, t) {
+	if (e?.tag !== t) throw w();
 	return e.content;
 }
 function Yo(e) {
 	let t = [], n = 0;
-	for (let r of Jo(e, F.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of I(e, P.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
 var Xo = (e) => String.fromCharCode(...e);
 function Zo(e) {
-	let t = Xo(Jo(e, e?.tag === F.time ? F.time : F.utcTime)), n = e?.tag === F.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw T();
+	let t = Xo(I(e, e?.tag === P.time ? P.time : P.utcTime)), n = e?.tag === P.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw w();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
 function Qo(e) {
-	if (e.length === 0 || e[0] >= 128) throw T();
+	if (e.length === 0 || e[0] >= 128) throw w();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
 var $o = [
-	F.email,
-	F.dns,
-	F.uri,
-	F.address
+	P.email,
+	P.dns,
+	P.uri,
+	P.address
 ];
 function es(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== F.address && !ts(t) ? !1 : (r.length === 0 || r.some((e) => ns(t, e))) && !n.some((e) => !e.permitted && ns(t, e));
+	return t.tag !== P.address && !ts(t) ? !1 : (r.length === 0 || r.some((e) => ns(t, e))) && !n.some((e) => !e.permitted && ns(t, e));
 }
 function ts(e) {
-	let t = Xo(e.content).toLowerCase(), n = e.tag === F.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === F.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === F.uri && /^[\d.]+$/.test(n ?? "");
+	let t = Xo(e.content).toLowerCase(), n = e.tag === P.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === P.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === P.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
 function ns(e, { permitted: t, base: n }) {
-	if (e.tag === F.address) {
+	if (e.tag === P.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = ts(e), i = Xo(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === F.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === F.email && a >= 0) return r === o && Xo(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = ts(e), i = Xo(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === P.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === P.email && a >= 0) return r === o && Xo(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
@@ -4584,8 +4587,8 @@ var { subtle: as } = crypto, os = 1024, ss = {
 	"1.3.101.112": { name: "Ed25519" }
 };
 function fs(e) {
-	if (!e) throw T();
-	let [t, n] = I(e, F.sequence), [r, i] = I(t, F.sequence), a;
+	if (!e) throw w();
+	let [t, n] = F(e, P.sequence), [r, i] = F(t, P.sequence), a;
 	switch (Yo(r)) {
 		case "1.2.840.10045.2.1":
 			a = ss[Yo(i)];
@@ -4594,8 +4597,8 @@ function fs(e) {
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = I(qo(Jo(n, F.bits).slice(1))[0], F.sequence);
-			ps(Jo(e, F.integer)) >= os && (a = "RSA");
+			let [e] = F(Jo(I(n, P.bits).slice(1))[0], P.sequence);
+			ps(I(e, P.integer)) >= os && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -4608,7 +4611,7 @@ function ps(e) {
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
 function ms(e) {
-	let [t, n] = I(e, F.sequence);
+	let [t, n] = F(e, P.sequence);
 	return Yo(t) === "1.2.840.113549.1.1.10" ? hs(n) : ds[Yo(t)] ?? null;
 }
 function hs(e) {
@@ -4618,28 +4621,28 @@ function hs(e) {
 		162,
 		163
 	].map((t) => {
-		let n = I(e, F.sequence).find((e) => e.tag === t);
-		return n && qo(n.content)[0];
+		let n = F(e, P.sequence).find((e) => e.tag === t);
+		return n && Jo(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => ls[Yo(I(e, F.sequence)[0])], [o, s] = I(n, F.sequence), c = a(t);
-	return !c || Yo(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Qo(Jo(r, F.integer)) === us[c] ? {
+	let a = (e) => ls[Yo(F(e, P.sequence)[0])], [o, s] = F(n, P.sequence), c = a(t);
+	return !c || Yo(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : Qo(I(r, P.integer)) === us[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
 function gs(e, t) {
 	let n = new Uint8Array(2 * t);
-	return I(qo(e)[0], F.sequence).forEach((e, r) => {
-		let i = Jo(e, F.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw T();
+	return F(Jo(e)[0], P.sequence).forEach((e, r) => {
+		let i = I(e, P.integer), a = i.slice(+(i[0] === 0));
+		if (r > 1 || a.length > t) throw w();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
 async function _s({ spki: e, kind: t }, n, r, i) {
 	let a = (t) => as.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && e.length === 44 && Ea(e.slice(12), r, i);
+		case "Ed25519": return t === "Ed25519" && e.length === 44 && Da(e.slice(12), r, i);
 		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && as.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
@@ -4655,38 +4658,38 @@ var vs = 100;
 function ys(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
-			let e = Jo(t, F.bits).slice(1);
+			let e = I(t, P.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = I(t, F.sequence).filter((e) => $o.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = F(t, P.sequence).filter((e) => $o.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of I(t, F.sequence)) e.tag === F.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Qo(Jo(e, F.integer));
+			for (let e of F(t, P.sequence)) e.tag === P.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = Qo(I(e, P.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = I(t, F.sequence).flatMap((e) => qo(e.content).map((t) => {
-				let [n] = I(t, F.sequence);
-				if (!n || e.tag !== F.permitted && e.tag !== F.excluded) throw T();
+			let e = F(t, P.sequence).flatMap((e) => Jo(e.content).map((t) => {
+				let [n] = F(t, P.sequence);
+				if (!n || e.tag !== P.permitted && e.tag !== P.excluded) throw w();
 				return {
-					permitted: e.tag === F.permitted,
+					permitted: e.tag === P.permitted,
 					base: n
 				};
 			}));
 			return n.subtrees = e, e.every((e) => $o.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = I(t, F.sequence).map((e) => Yo(I(e, F.sequence)[0])), !0;
-		case "2.5.29.33": return n.policies.mappings = I(t, F.sequence).map((e) => {
-			let [t, n] = I(e, F.sequence);
+		case "2.5.29.32": return n.policies.asserted = F(t, P.sequence).map((e) => Yo(F(e, P.sequence)[0])), !0;
+		case "2.5.29.33": return n.policies.mappings = F(t, P.sequence).map((e) => {
+			let [t, n] = F(e, P.sequence);
 			return {
 				issuer: Yo(t),
 				subject: Yo(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of I(t, F.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Qo(e.content);
+			for (let e of F(t, P.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = Qo(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = I(t, F.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Yo(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = Qo(Jo(t, F.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = F(t, P.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Yo(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = Qo(I(t, P.integer)), !0;
 		default: return !1;
 	}
 }
@@ -4707,34 +4710,34 @@ function bs(e) {
 			inhibitAny: Infinity
 		}
 	}, n = /* @__PURE__ */ new Set();
-	for (let r of e ? I(I(e, F.extensions)[0], F.sequence) : []) {
-		let [e, ...i] = I(r, F.sequence), a = Yo(e);
-		if (n.has(a)) throw T();
+	for (let r of e ? F(F(e, P.extensions)[0], P.sequence) : []) {
+		let [e, ...i] = F(r, P.sequence), a = Yo(e);
+		if (n.has(a)) throw w();
 		n.add(a);
-		let o = i[0]?.tag === F.boolean && i[0].content[0] !== 0, s = Jo(i.at(-1), F.octets), c = a.startsWith("2.5.29.") && ys(a, qo(s)[0], t);
+		let o = i[0]?.tag === P.boolean && i[0].content[0] !== 0, s = I(i.at(-1), P.octets), c = a.startsWith("2.5.29.") && ys(a, Jo(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
 function xs(e) {
-	let t = qo(e), [n, r, i] = I(t[0], F.sequence), a = I(n, F.sequence), o = a[0]?.tag === F.version ? Qo(Jo(I(a.shift(), F.version)[0], F.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !S(Jo(r, F.sequence), Jo(c, F.sequence))) throw T();
-	Qo(Jo(s, F.integer));
-	let [m, h] = I(u, F.sequence), g = bs(o === 3 ? p.find((e) => e.tag === F.extensions) : void 0);
+	let t = Jo(e), [n, r, i] = F(t[0], P.sequence), a = F(n, P.sequence), o = a[0]?.tag === P.version ? Qo(I(F(a.shift(), P.version)[0], P.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(I(r, P.sequence), I(c, P.sequence))) throw w();
+	Qo(I(s, P.integer));
+	let [m, h] = F(u, P.sequence), g = bs(o === 3 ? p.find((e) => e.tag === P.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === F.dns).map((e) => Xo(e.content)),
+		names: g.altNames.filter((e) => e.tag === P.dns).map((e) => Xo(e.content)),
 		from: Zo(m),
 		until: Zo(h),
 		publicKey: fs(f),
 		issuer: l.whole,
 		subject: d.whole,
-		selfIssued: S(l.whole, d.whole),
+		selfIssued: x(l.whole, d.whole),
 		signed: n.whole,
 		scheme: ms(r),
-		signature: Jo(i, F.bits).slice(1)
+		signature: I(i, P.bits).slice(1)
 	};
 }
 var Ss = {
@@ -4760,12 +4763,12 @@ function ws(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
 function Ts(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => es(t.subtrees, e))) && (!n || is(e));
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => es(t.subtrees, e))) && (!n || is(e));
 }
 async function Es(e, t, n) {
 	let [r, ...i] = e.map(xs);
 	if (!r || !ws(r, n)) return null;
-	if (t.some((e) => S(e, r.der))) return r;
+	if (t.some((e) => x(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
 			return [xs(e)];
@@ -4776,14 +4779,14 @@ async function Es(e, t, n) {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > vs || !Ts(e, l, o)) && await _s(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > vs || !Ts(e, l, o)) && await _s(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/hpke.ts
-var Ds = new ka(), Os = new Aa();
+var Ds = new Aa(), Os = new ja();
 async function ks(e, t, n, r) {
 	let { enc: i, secret: a } = await e.encapsulate(n), o = await Ms(e, t, a, i).createSenderContext({
 		recipientPublicKey: js,
@@ -4804,7 +4807,7 @@ async function As(e, t, n, r, i) {
 }
 var js = {};
 function Ms({ id: e }, t, n, r) {
-	return new io({
+	return new ao({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -4813,7 +4816,7 @@ function Ms({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new oo(),
+		kdf: new so(),
 		aead: t
 	});
 }
@@ -5013,7 +5016,7 @@ var yc = class e {
 }, bc = /* @__PURE__ */ ((e, t, n, r = {}) => nc(() => new yc(t, e, n), r))(6, 136, 32, /* @__PURE__ */ rc(8)), { subtle: xc } = crypto, Sc = xc, Cc = { name: "ML-KEM-768" }, wc = "raw-public", Tc = async (e, t) => new Uint8Array(await xc.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), Ec = async (e, t = "raw") => new Uint8Array(await xc.exportKey(t, e)), Dc = new ao(), Oc = {
+}, e, 256)), Ec = async (e, t = "raw") => new Uint8Array(await xc.exportKey(t, e)), Dc = new oo(), Oc = {
 	id: 16,
 	async generate() {
 		let e = await xc.generateKey({
@@ -5042,13 +5045,13 @@ function kc(e, t) {
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw T();
+				throw w();
 			}));
 		}
 	};
 }
 var Ac = (e) => Dc.deserializePublicKey(e).catch(() => {
-	throw T();
+	throw w();
 }), jc = 1184, Mc = 1088, Nc = {
 	id: 25722,
 	async generate() {
@@ -5056,10 +5059,10 @@ var Ac = (e) => Dc.deserializePublicKey(e).catch(() => {
 		return Pc(async (t) => new Uint8Array(await Sc.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Ec(e.publicKey, wc), await Ec(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw T();
+		if (e.length !== 1216) throw w();
 		let t = e.slice(jc), [n, r, i] = await Promise.all([
 			xc.importKey(wc, e.slice(0, jc), Cc, !0, ["encapsulateBits"]).catch(() => {
-				throw T();
+				throw w();
 			}),
 			xc.importKey("raw", t, "X25519", !0, []),
 			xc.generateKey("X25519", !1, ["deriveBits"])
@@ -5074,7 +5077,7 @@ function Pc(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw T();
+			if (r.length !== 1120) throw w();
 			let i = r.slice(Mc), a = await xc.importKey("raw", i, "X25519", !0, []);
 			return Fc(await e(r.slice(0, Mc)), await Tc(t, a), i, n.slice(jc));
 		}
@@ -5099,11 +5102,11 @@ var Rc = 2400, zc = 5, Bc = 2 ** 40, Vc = 8192, Hc = 3e5, Uc = 864e5, Wc = [
 	"telephone",
 	"streaming",
 	"captions"
-], Gc = (e, ...t) => y(v(`${e}\0`), ...t.map(x));
+], Gc = (e, ...t) => y(v(`${e}\0`), ...t.map(re));
 function Kc(e) {
-	let t = new E(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
+	let t = new T(e), [n, r] = [t.bytes16(), t.bytes16()], i = Array.from({ length: t.integer(1) }, () => t.bytes16());
 	t.end();
-	let a = new E(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
+	let a = new T(n), o = a.integer(1), s = () => String.fromCharCode(...a.take(a.integer(1) + 1)), [c, l, u] = [
 		s(),
 		s(),
 		s()
@@ -5129,18 +5132,18 @@ function Kc(e) {
 }
 async function qc(e, t) {
 	try {
-		let n = w(e), r = new E(n), [i, a, o] = [
+		let n = C(e), r = new T(n), [i, a, o] = [
 			Kc(r.bytes16()),
 			r.bytes16(),
 			r.take(64)
 		];
-		if (r.end(), C(n) !== e || i.type !== t.kind || !Wc.includes(t.kind) || a.length !== 65) return null;
+		if (r.end(), S(n) !== e || i.type !== t.kind || !Wc.includes(t.kind) || a.length !== 65) return null;
 		await crypto.subtle.importKey("raw", a, {
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, []);
 		let s = Gc("sotto connector 1 leaf", v(t.room), v(t.participant), t.signatureKey, a);
-		return await Ea(i.key, s, o) ? {
+		return await Da(i.key, s, o) ? {
 			subject: t,
 			encryptionKey: a,
 			certificate: i
@@ -5215,10 +5218,10 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 		this.closed = !0, clearTimeout(this.retryTimer);
 	}
 	startCheck(e, t) {
-		let n = Lt(e);
+		let n = Rt(e);
 		if (!n.connector || !il(n)) return null;
 		let r = this.checks.get(al(n));
-		if (r && (r.result.state === "invalid" || S(r.credential, e.credential))) return r.done;
+		if (r && (r.result.state === "invalid" || x(r.credential, e.credential))) return r.done;
 		let i = {
 			credential: e.credential,
 			seenAt: performance.now(),
@@ -5228,7 +5231,7 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 			done: Promise.resolve()
 		};
 		this.checks.set(al(n), i);
-		let { kind: a } = n.connector, { certificate: o } = jt(e.credential);
+		let { kind: a } = n.connector, { certificate: o } = Mt(e.credential);
 		return typeof o != "string" || o === "" || !Wc.includes(a) ? null : (i.result = r?.result ?? { state: "checking" }, i.done = qc(o, {
 			kind: a,
 			room: this.room,
@@ -5242,7 +5245,7 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 			e.result = { state: "invalid" };
 			return;
 		}
-		let a = C(t.certificate.key), o = async (e) => {
+		let a = S(t.certificate.key), o = async (e) => {
 			if (!e) return null;
 			let i = await Yc(t, e, e.clockAtZero + n, r);
 			i === "certified" && this.trustByServiceKey.set(a, e);
@@ -5283,7 +5286,7 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 					trust: Promise.resolve(a)
 				}, this.settleUnverified());
 			}).catch((t) => {
-				D("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < el && (this.request = null), e(null);
+				E("KMS roots unavailable", u(t).code), this.request?.trust === r && performance.now() - n < el && (this.request = null), e(null);
 			}).finally(() => clearTimeout(a));
 		});
 		return this.request = {
@@ -5294,7 +5297,7 @@ var Zc = 5e3, Qc = 6e4, $c = 6e4, el = 1e3, tl = 15e3, nl = 3e4, rl = 3e3, il = 
 	}
 }, sl = 6e4, cl = 2e4, ll = (e) => e.connector?.certification?.state, ul = (e) => ({
 	topic: "uncertified",
-	id: on(e) ?? "",
+	id: sn(e) ?? "",
 	name: e.name
 }), dl = class {
 	certifications;
@@ -5429,16 +5432,16 @@ async function Tl(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = C(await ie(v(r)))), i && (o.nonce = i);
+	r && (o.ath = S(await ae(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => C(v(JSON.stringify(e)))).join(".");
-	return `${s}.${C(await Cl(e, v(s)))}`;
+	}, o].map((e) => S(v(JSON.stringify(e)))).join(".");
+	return `${s}.${S(await Cl(e, v(s)))}`;
 }
 function El() {
-	return C(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
 async function Dl(e) {
 	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
@@ -5453,25 +5456,25 @@ async function Dl(e) {
 	});
 }
 // src/lib/account/attestation.ts
-var { subtle: Ol } = crypto, kl = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), x(v(e)), x(v(t)), x(n));
+var { subtle: Ol } = crypto, kl = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), re(v(e)), re(v(t)), re(n));
 async function Al(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: C(await Cl(e, kl(n)))
+		signature: S(await Cl(e, kl(n)))
 	};
 }
 async function jl(e, t, n) {
 	try {
 		let { attestation: r, key: i, signature: a } = e, o = await Ml(r, n), s = Nl(i);
-		if (!o || o.jkt !== C(await ie(v(JSON.stringify(s))))) return null;
-		if (s.kty !== "EC") return await Ea(w(s.x), kl(t), w(a)) ? o : null;
+		if (!o || o.jkt !== S(await ae(v(JSON.stringify(s))))) return null;
+		if (s.kty !== "EC") return await Da(C(s.x), kl(t), C(a)) ? o : null;
 		let c = {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
 		}, l = await Ol.importKey("jwk", s, c, !1, ["verify"]);
-		return await Ol.verify(c, l, w(a), kl(t)) ? o : null;
+		return await Ol.verify(c, l, C(a), kl(t)) ? o : null;
 	} catch {
 		return null;
 	}
@@ -5479,7 +5482,7 @@ async function jl(e, t, n) {
 async function Ml(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
-	for (let e of t) if (await Ea(e, v(`${n}.${r}`), w(i))) return JSON.parse(new TextDecoder().decode(w(r)));
+	for (let e of t) if (await Da(e, v(`${n}.${r}`), C(i))) return JSON.parse(new TextDecoder().decode(C(r)));
 	return null;
 }
 function Nl(e) {
@@ -5517,16 +5520,16 @@ var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: Ft(e.credential).participant
+			participant: It(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = jt(r).identity;
+			let t = Mt(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && S(a.leaf.signatureKey, i) && S(a.credential, r) || (a = {
+			a && x(a.leaf.signatureKey, i) && x(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -5564,7 +5567,7 @@ var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 				this.retryMs = Fl;
 			} catch (e) {
 				let { code: t } = u(e);
-				D("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+				E("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
 			}
 			this.running = !1, this.changed();
 		}
@@ -5583,7 +5586,7 @@ var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: Nt(i.name),
+			name: Pt(i.name),
 			email: i.email,
 			organization: i.org,
 			...i.sub && { account: `${i.sub}@${i.org}` }
@@ -5631,7 +5634,7 @@ var Pl = 6e4, Fl = 2e3, Il = 6e4, Ll = 864e5, Rl = class {
 	}
 }, Bl = (e, t) => [...e.values()].filter((e) => !t.has(e.participant));
 function Vl(e, t, n = !1) {
-	let r = t.connector && !tn(t) && {
+	let r = t.connector && !nn(t) && {
 		connector: !0,
 		connectorKind: t.connector.kind
 	};
@@ -5669,11 +5672,11 @@ var Ql = class e {
 		this.room = e, this.token = t, this.id = n, this.wrappingKey = r;
 	}
 	static async parse(t, n) {
-		let r = w(n);
+		let r = C(n);
 		return r.length === 48 ? e.import("", r) : (await $l.parse(t, n)).access;
 	}
 	static async import(t, n) {
-		let r = `vl1.${C(n.slice(0, Wl))}`, i = `vl_${C(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
+		let r = `vl1.${S(n.slice(0, Wl))}`, i = `vl_${S(new Uint8Array(await crypto.subtle.digest("SHA-256", v(r))))}`;
 		return new e(t, r, i, await Yl(n.slice(Wl)));
 	}
 	async wrap({ epoch: e, baseKey: t, senders: n }) {
@@ -5688,11 +5691,11 @@ var Ql = class e {
 		}));
 		t.fill(0);
 		let a = await Xl(this.wrappingKey, this.bindEpoch(e), i);
-		return i.fill(0), C(y(b(e, 4), a));
+		return i.fill(0), S(y(b(e, 4), a));
 	}
 	async unwrap(e) {
-		let t = eu(e), n = await Zl(this.wrappingKey, this.bindEpoch(t), w(e).slice(4)), r = new E(n), i = r.take(Gl), a = /* @__PURE__ */ new Map();
-		for (; r.left > 0;) a.set(r.integer(2), Nt(new TextDecoder().decode(r.bytes16())));
+		let t = eu(e), n = await Zl(this.wrappingKey, this.bindEpoch(t), C(e).slice(4)), r = new T(n), i = r.take(Gl), a = /* @__PURE__ */ new Map();
+		for (; r.left > 0;) a.set(r.integer(2), Pt(new TextDecoder().decode(r.bytes16())));
 		return n.fill(0), {
 			epoch: t,
 			baseKey: i,
@@ -5714,35 +5717,35 @@ var Ql = class e {
 	}
 	static generate(t, n = 2) {
 		let r = crypto.getRandomValues(new Uint8Array(Hl));
-		return n === 2 && r.set(Ul), e.parse(t, C(r));
+		return n === 2 && r.set(Ul), e.parse(t, S(r));
 	}
 	static async parse(t, n) {
-		let r = w(n);
-		if (r.length !== Hl || C(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
+		let r = C(n);
+		if (r.length !== Hl || S(r) !== n) throw Error("e2ee: the secret of the viewer link is incomplete");
 		let i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveBits"]), a = async (e, n) => new Uint8Array(await crypto.subtle.deriveBits({
 			name: "HKDF",
 			hash: "SHA-256",
 			salt: v(t),
 			info: v(e)
 		}, i, 8 * n)), o = Ul.every((e, t) => r[t] === e), s = y(await a("sotto viewer link 1 token", Wl), await a(o ? "sotto viewer link 2 key" : "sotto viewer link 1 key", Gl));
-		return new e(n, await Ql.import(o ? "" : t, s), o ? C(s) : "");
+		return new e(n, await Ql.import(o ? "" : t, s), o ? S(s) : "");
 	}
 	static async open(t, n, r) {
-		return e.parse(t, C(await Zl(await Yl(n), /* @__PURE__ */ new Uint8Array(), w(r))));
+		return e.parse(t, S(await Zl(await Yl(n), /* @__PURE__ */ new Uint8Array(), C(r))));
 	}
 	async seal(e) {
-		return C(await Xl(await Yl(e), /* @__PURE__ */ new Uint8Array(), w(this.text)));
+		return S(await Xl(await Yl(e), /* @__PURE__ */ new Uint8Array(), C(this.text)));
 	}
 	formatPath(e) {
 		let t = `r_${e.replaceAll("-", "").slice(0, 16)}`;
 		return this.keyV2 ? `/watch/${t}#key=${this.keyV2}` : `/watch/${e}#key=${this.text}`;
 	}
-}, eu = (e) => new E(w(e)).integer(4), tu = ({ participant: e, connector: t }) => t?.kind === "viewers" || Jl(e), nu = (e) => It(e, "viewers") || ["recorder", "viewers"].includes(Lt(e).connector?.kind ?? "");
+}, eu = (e) => new T(C(e)).integer(4), tu = ({ participant: e, connector: t }) => t?.kind === "viewers" || Jl(e), nu = (e) => Lt(e, "viewers") || ["recorder", "viewers"].includes(Rt(e).connector?.kind ?? "");
 async function ru(e, t, n, r, i) {
 	if (!i || n.link !== i) return { active: !1 };
 	let a = t.leaves.map((e) => ({
 		...e,
-		member: Lt(e)
+		member: Rt(e)
 	})), o = a.filter(({ index: e, member: r }) => e === t.ownLeaf || n.keep.includes(r.participant));
 	if (!o.every(nu)) return { active: !1 };
 	let s = a.find(({ member: e }) => e.participant === i && o.some((t) => t.member.participant === e.connector?.admittedBy));
@@ -5760,7 +5763,7 @@ async function ru(e, t, n, r, i) {
 		active: !0,
 		added: {
 			keyPackage: c.keyPackage,
-			member: Lt(await e.inspect(c.keyPackage))
+			member: Rt(await e.inspect(c.keyPackage))
 		}
 	};
 }
@@ -5794,11 +5797,11 @@ var au = 4096, ou = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Pt(this.self, await this.hooks.prove(e)))), C(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Ft(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
 	}
 	async commit(e, t = "") {
 		this.checkOrder(e.epoch);
-		let n = e.create ? await this.applicant?.createGroup(kt({
+		let n = e.create ? await this.applicant?.createGroup(At({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
@@ -5806,7 +5809,7 @@ var au = 4096, ou = class extends Error {
 		if (!n || !e.create && e.epoch !== this.lastEpoch + 1) throw new ou("handshake", "the task does not fit the group");
 		let r = lu(n), i = await ru(this.mls, n, e, this.self.participant, t);
 		i.added && this.sponsored.set(t, i.added.member.connector?.key ?? "");
-		let a = new Set(e.keep), o = (e, t) => tu(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => w(e.keyPackage))]), u = [];
+		let a = new Set(e.keep), o = (e, t) => tu(t) ? e === i.keptLeaf : e === n.ownLeaf || a.has(t.participant), s = [...r].filter(([e, t]) => !o(e, t)).map(([e]) => e), c = new Set([...r].filter(([e]) => !s.includes(e)).map(([, e]) => e.participant)), l = (e) => n.commit(s, [...i.added ? [i.added.keyPackage] : [], ...e.map((e) => C(e.keyPackage))]), u = [];
 		for (let t of e.add) !c.has(t.participant) && await this.isAcceptable(t, i.active) && (u.push(t), c.add(t.participant));
 		let d = await l(u).catch(async () => {
 			let e = u;
@@ -5818,23 +5821,23 @@ var au = 4096, ou = class extends Error {
 		}).finally(() => e.create && n.erase());
 		this.pending?.next.erase(), this.pending = d;
 		let f = d.next.leaves.filter(({ index: e }) => !r.has(e) || s.includes(e));
-		for (let e of f) this.signatureKeys.set(Ft(e.credential).participant, e.signatureKey);
+		for (let e of f) this.signatureKeys.set(It(e.credential).participant, e.signatureKey);
 		return {
 			...d,
-			invited: f.map(Lt),
+			invited: f.map(Rt),
 			refused: e.add.filter((e) => !u.includes(e)).map((e) => e.participant)
 		};
 	}
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && C(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
 		if (!this.entered) throw new ou("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(w(t)));
+		return this.enter(e, await this.entered.mls.process(C(t)));
 	}
 	async applyWelcome(e, t) {
 		if (this.checkOrder(e), !this.applicant) throw new ou("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(w(t)));
+		return this.enter(e, await this.applicant.join(C(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant?.erase(), this.applicant = this.entered = this.pending = null;
@@ -5844,15 +5847,15 @@ var au = 4096, ou = class extends Error {
 	}
 	async isAcceptable({ participant: e, keyPackage: t }, n) {
 		try {
-			let r = await this.mls.inspect(w(t)), i = Lt(r);
+			let r = await this.mls.inspect(C(t)), i = Rt(r);
 			return tu(i) || n && !nu(r) || (this.isImpostor(r) && this.hooks.refusedImpostor(i), i.participant !== e || this.isImpostor(r) || !await this.hooks.mayAdd(i, r)) ? !1 : (i.connector && this.sponsored.set(e, i.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let { participant: n } = Ft(e), r = this.signatureKeys.get(n);
-		return r !== void 0 && !Jl(n) && !S(r, t);
+		let { participant: n } = It(e), r = this.signatureKeys.get(n);
+		return r !== void 0 && !Jl(n) && !x(r, t);
 	}
 	enter(e, t) {
 		try {
@@ -5862,11 +5865,11 @@ var au = 4096, ou = class extends Error {
 		}
 	}
 	checkAndEnter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = At(t.groupId);
-		if (Zt(r, this.hooks.pin())) throw new ou("downgrade", "the group is weaker than the meeting requires");
+		let { room: n, pin: r, epochOffset: i } = jt(t.groupId);
+		if (Qt(r, this.hooks.pin())) throw new ou("downgrade", "the group is weaker than the meeting requires");
 		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new ou("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new ou("impostor", "a participant has another signature key", Ft(a.credential).name);
+		if (a) throw new ou("impostor", "a participant has another signature key", It(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
@@ -5874,7 +5877,7 @@ var au = 4096, ou = class extends Error {
 		};
 		if (cu(this.entered, o, r), !iu([...o.members.values()])) throw new ou("connector", "the leaf of a viewer link is invalid");
 		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new ou("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(Ft(e.credential).participant, e.signatureKey);
+		for (let e of t.leaves) this.signatureKeys.set(It(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
@@ -5888,7 +5891,7 @@ function cu(e, { mls: t, members: n }, r) {
 	}
 }
 function lu({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, Lt(e)]));
+	let t = new Map(e.map((e) => [e.index, Rt(e)]));
 	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new ou("hidden", "two leaves name one participant");
 	if (e.some((e) => e.index >= au)) throw new ou("handshake", "the group is too large");
 	return t;
@@ -5938,7 +5941,7 @@ var uu = "sotto.v1", du = {
 		return n && {
 			...e,
 			text: n.text,
-			name: Nt(String(n.name ?? ""))
+			name: Pt(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -5982,7 +5985,7 @@ var uu = "sotto.v1", du = {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
 		if (v(t).length > du.chatBytes) throw new l("too_large");
-		if (Mt(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
+		if (Nt(t) !== t || t.trim() === "") throw new l("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -6003,7 +6006,7 @@ var uu = "sotto.v1", du = {
 			name: r
 		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > pu && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Mt(o.slice(0, du.chatBytes))
+			text: Nt(o.slice(0, du.chatBytes))
 		});
 	}
 }, hu = 15e3, gu = 2e3, _u = .25, vu = ({ connector: e }) => e?.kind !== "viewers", yu = class {
@@ -6091,7 +6094,7 @@ var uu = "sotto.v1", du = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => D("message dropped", String(e)));
+		}).catch((e) => E("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -6217,7 +6220,7 @@ var uu = "sotto.v1", du = {
 		e.type === "left" && Jl(e.participant) && (this.endedId = e.participant), e.type === "closing" && (this.isInterrupted = this.keepUntil === Infinity && this.heldId !== this.endedId);
 	}
 	async wrapKeys(e, t) {
-		let { secret: n } = this, r = t.leaves.map((e) => [e.index, Lt(e)]);
+		let { secret: n } = this, r = t.leaves.map((e) => [e.index, Rt(e)]);
 		if (!n || !r.some(([, e]) => e.participant === n.id)) return {};
 		let i = new Map(r.filter(([, e]) => !tu(e)).map(([e, { name: t }]) => [e, t]));
 		return {
@@ -6298,7 +6301,7 @@ var uu = "sotto.v1", du = {
 	transitions;
 	identities;
 	alarmReporter;
-	chatKeys = new Ko();
+	chatKeys = new qo();
 	rosterWatch = new yu();
 	keyHolders = new zl();
 	shownHolders = "[]";
@@ -6314,7 +6317,7 @@ var uu = "sotto.v1", du = {
 	closed = !1;
 	constructor(e, t, n, r) {
 		let { room: i, participant: a, roster: o } = n;
-		this.store = t, this.hooks = r, this.alarmReporter = new Gn(r.request), this.consent = new vt(a, "recorder"), this.streaming = new vt(a, "streaming"), this.telephones = new bt(a), this.frames = e.createFrames({
+		this.store = t, this.hooks = r, this.alarmReporter = new Kn(r.request), this.consent = new yt(a, "recorder"), this.streaming = new yt(a, "streaming"), this.telephones = new xt(a), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			unencryptable: r.unencryptable,
 			failed: r.failed
@@ -6361,7 +6364,7 @@ var uu = "sotto.v1", du = {
 	start(e) {
 		this.rosterTimer = setInterval(() => this.checkRoster(), Mu), this.noteRoster(), this.enqueue(() => this.follow(e));
 		let { role: t, me: n, people: r } = this.store.get();
-		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && zn(e)))), this.enqueue(() => this.offerKeyPackage());
+		this.enqueue(() => this.viewerLinks.restore(t === "host" && !r.some((e) => e.broadcast || e.role === "host" && e.id !== n && Bn(e)))), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -6430,7 +6433,7 @@ var uu = "sotto.v1", du = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => (this.rosterWatch.noteBusy(!0, performance.now()), this.closed ? void 0 : e())).catch((e) => {
-			D("e2ee failed", String(e)), this.alarm(e instanceof ou ? {
+			E("e2ee failed", String(e)), this.alarm(e instanceof ou ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -6442,11 +6445,11 @@ var uu = "sotto.v1", du = {
 		});
 	}
 	send(e) {
-		e.catch((e) => D("e2ee request refused", u(e).code));
+		e.catch((e) => E("e2ee request refused", u(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin($t(e)), e.epoch < (this.state?.epoch ?? 0)) throw new ou("rollback", `the state names epoch ${e.epoch}`);
-		(Zt($t(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
+		if (await this.raisePin(en(e)), e.epoch < (this.state?.epoch ?? 0)) throw new ou("rollback", `the state names epoch ${e.epoch}`);
+		(Qt(en(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
 		}), this.state = this.pin === "" ? {
@@ -6465,7 +6468,7 @@ var uu = "sotto.v1", du = {
 		this.checkRoster(), await t;
 	}
 	async raisePin(e) {
-		Zt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+		Qt(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	async mayAdd(e, t) {
 		let n = performance.now(), r = null;
@@ -6485,8 +6488,8 @@ var uu = "sotto.v1", du = {
 		let { commit: t, welcome: n, next: r, refused: i, invited: a } = await this.membership.commit(e, this.viewerLinks.heldId);
 		this.logChanges(this.keyHolders.invite(a), []);
 		let o = i.filter((e) => this.connectors.isDeferred(e)), s = {
-			commit: C(t),
-			welcome: n ? C(n) : "",
+			commit: S(t),
+			welcome: n ? S(n) : "",
 			chatKeys: n && !e.omitChatKeys ? await this.chatKeys.wrap(await Fu(r)) : ""
 		}, c = await this.viewerLinks.wrapKeys(e.epoch, r);
 		for (let t = !0; t;) {
@@ -6526,7 +6529,7 @@ var uu = "sotto.v1", du = {
 			ownLeaf: o.ownLeaf,
 			baseKey: await o.exportSecret("SFrame 1.0 Base Key", Pu, 16),
 			senders: new Map([...s].map(([e, t]) => [e, t.participant]))
-		}), D("e2ee epoch", e), await this.transitions.entered(e);
+		}), E("e2ee epoch", e), await this.transitions.entered(e);
 	}
 	logChanges(e, t) {
 		let n = (e) => ["elsewhere", "unlisted"].includes(this.rosterWatch.locate(e, performance.now()));
@@ -6606,7 +6609,7 @@ var uu = "sotto.v1", du = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.lastEpoch,
 			...t !== "fallback" && { causes: [] },
-			code: e ? Rt(e.mls.authenticator) : "",
+			code: e ? zt(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -6614,7 +6617,7 @@ var uu = "sotto.v1", du = {
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		D("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
+		E("e2ee alarm", e.kind), this.update({ alarm: e }), this.closed || this.alarmReporter.report(e.kind, performance.now());
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -6889,35 +6892,35 @@ function ld(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new Co("Length too large to encode (max is 2^30 - 1)");
+	throw new wo("Length too large to encode (max is 2^30 - 1)");
 }
 function ud(e, t = 0) {
-	if (t >= e.length) throw new Co("Offset beyond buffer");
+	if (t >= e.length) throw new wo("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new Co("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new wo("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new Co("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new wo("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new Co("8-byte length not supported in this implementation");
+	throw new wo("8-byte length not supported in this implementation");
 }
 var U = (e, t) => {
-	if (t >= e.length) throw new Co("Offset beyond buffer");
+	if (t >= e.length) throw new wo("Offset beyond buffer");
 	let { length: n, lengthFieldSize: r } = ud(e, t), i = r + n;
-	if (t + i > e.length) throw new Co("Data length exceeds buffer");
+	if (t + i > e.length) throw new wo("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function W(e) {
@@ -6950,10 +6953,10 @@ function G(e) {
 	};
 }
 function dd(e) {
-	return V([W(V([B(H, ho), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+	return V([W(V([B(H, go), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
 function fd(e) {
-	return L(G(R([L(U, mo), e], (e, t) => [e, t])), (e) => {
+	return L(G(R([L(U, ho), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
@@ -7651,16 +7654,16 @@ function um(e) {
 }
 function dm(e) {
 	let t = am(e);
-	if (t === 0) throw new P("leaf node has no children");
+	if (t === 0) throw new N("leaf node has no children");
 	return q(e ^ 1 << t - 1);
 }
 function fm(e) {
 	let t = am(e);
-	if (t === 0) throw new P("leaf node has no children");
+	if (t === 0) throw new N("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
 function pm(e, t) {
-	if (e === um(t)) throw new P("root node has no parent");
+	if (e === um(t)) throw new N("root node has no parent");
 	let n = am(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
@@ -7708,7 +7711,7 @@ function bm(e) {
 	}
 }
 function xm(e) {
-	if (e[e.length - 1] === void 0) throw new P("The last node in the ratchet tree must be non-blank.");
+	if (e[e.length - 1] === void 0) throw new N("The last node in the ratchet tree must be non-blank.");
 	let t = Sm(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
@@ -7824,7 +7827,7 @@ function Im(e, t, n) {
 		i = pm(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new P("Expected parent node");
+			if (t.nodeType === "leaf") throw new N("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
@@ -7836,7 +7839,7 @@ function Lm(e, t) {
 function Rm(e, t) {
 	let n = e.findIndex((e, n) => {
 		if (om(q(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new P("Found parent node in leaf node position");
+			if (e.nodeType === "parent") throw new N("Found parent node in leaf node position");
 			return jd(z(Tf)(e.leaf), z(Tf)(t));
 		}
 		return !1;
@@ -7845,7 +7848,7 @@ function Rm(e, t) {
 }
 function zm(e, t) {
 	let n = e[Y(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new N("Unable to find leafnode for leafIndex");
+	if (n === void 0 || n.nodeType === "parent") throw new M("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
@@ -7903,7 +7906,7 @@ async function Km(e, t, n, r) {
 async function qm(e, t, n) {
 	if (om(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new P("Somehow found parent node in leaf position");
+		if (r?.nodeType === "parent") throw new N("Somehow found parent node in leaf position");
 		return await Km(t, Bm, {
 			nodeType: "leaf",
 			leafIndex: sm(t),
@@ -7912,7 +7915,7 @@ async function qm(e, t, n) {
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new P("Somehow found leaf node in parent position");
+		if (r?.nodeType === "leaf") throw new N("Somehow found leaf node in parent position");
 		let i = await qm(e, dm(t), n), a = await qm(e, fm(t), n);
 		return await Km(t, Hm, {
 			nodeType: "parent",
@@ -7949,7 +7952,7 @@ function Zm(e, t) {
 			let n = e[a];
 			if (n === void 0) continue;
 			let [r, i] = await $m(e, a, t);
-			if (i === void 0) throw new P("Reached root before completing parent hash coeverage");
+			if (i === void 0) throw new N("Reached root before completing parent hash coeverage");
 			let s = Qm(n);
 			if (s !== void 0 && jd(r, s)) {
 				let e = (o[i] ?? 0) + 1;
@@ -7973,7 +7976,7 @@ async function $m(e, t, n) {
 	let i = Lm(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
 	let o = t < i ? fm(i) : dm(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new P("Expected non-blank parent Node");
+	if (a === void 0 || a.nodeType === "leaf") throw new N("Expected non-blank parent Node");
 	let s = await qm(a.parent.unmergedLeaves.length === 0 ? e : Fm(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
@@ -7994,7 +7997,7 @@ var eh = V([H, H], (e) => [e.kemOutput, e.ciphertext]), th = R([U, U], (e, t) =>
 }));
 async function oh(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new P("Expected non-blank leaf node");
+	if (o === void 0 || o.nodeType === "parent") throw new N("Expected non-blank leaf node");
 	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Pm(t, e), d = e.slice();
 	uh(d, t);
 	let [f, p] = await lh(u, s, t, d, i, new Set(a)), m = await ch(u, p, i), h = await $m(m, Y(t), i.hash), g = await jf({
@@ -8042,7 +8045,7 @@ function sh(e, t, n, r) {
 async function ch(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
 		let { nodeIndex: i } = e[r], a = await $m(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new P("Expected non-blank parent node");
+		if (o === void 0 || o.nodeType === "leaf") throw new N("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -8080,10 +8083,10 @@ function uh(e, t) {
 async function dh(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new P("Leaf node not defined or is parent");
-		if (jd(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new N("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (r === void 0 || r.nodeType === "parent") throw new N("Leaf node not defined or is parent");
+		if (jd(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new M("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && jd(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new N("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && jd(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new M("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
@@ -8092,7 +8095,7 @@ async function dh(e, t, n, r, i = !1) {
 	let o = Nm(t, e).reverse();
 	uh(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new N("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new M("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
 		let n = await $m(a, t, r);
 		a[t] = {
@@ -8104,13 +8107,13 @@ async function dh(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!jd((await $m(a, Y(t), r))[0], n.leafNode.parentHash)) throw new N("Parent hash did not match the UpdatePath");
+	if (!jd((await $m(a, Y(t), r))[0], n.leafNode.parentHash)) throw new M("Parent hash did not match the UpdatePath");
 	return a;
 }
 function fh(e, t, n) {
 	let r = Pm(n, e);
 	for (let { nodeIndex: n } of r) if (_m(Y(t), n, e.length)) return n;
-	throw new N("Could not find common ancestor");
+	throw new M("Could not find common ancestor");
 }
 function ph(e, t, n, r) {
 	let i = Pm(n, e);
@@ -8119,7 +8122,7 @@ function ph(e, t, n, r) {
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new N("Could not find common ancestor");
+	throw new M("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
 var mh = V([W(Gp), yd(ih)], (e) => [e.proposals, e.path]), hh = R([G(Kp), bd(ah)], (e, t) => ({
@@ -8344,7 +8347,7 @@ function ag(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
 		let e = Tm(t.extensionData, 0);
-		if (e === void 0) throw new Co("Could not decode RatchetTree");
+		if (e === void 0) throw new wo("Could not decode RatchetTree");
 		return e[0];
 	}
 }
@@ -8513,7 +8516,7 @@ function Ig(e, t, n, r) {
 }
 async function Lg(e, t, n, r) {
 	let i = n.secrets.find((e) => jd(e.newMember, t));
-	if (i === void 0) throw new N("No matching secret found");
+	if (i === void 0) throw new M("No matching secret found");
 	return Dg(await Jp(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
@@ -8525,7 +8528,7 @@ function Rg(e) {
 }
 async function zg(e, t, n, r) {
 	let i = um(X(e.length)), a = (await Bg(e, t, n, r))[i];
-	if (a === void 0) throw new P("Could not find secret for root");
+	if (a === void 0) throw new N("Could not find secret for root");
 	return K(a, "path", r);
 }
 async function Bg(e, t, n, r) {
@@ -8572,7 +8575,7 @@ var Wg = V([Ap, yd(ad)], (e) => [e.proposal, e.senderLeafIndex]), Gg = R([zp, bd
 }));
 dd(Wg), fd(Gg);
 function Kg(e, t, n, r) {
-	let i = mo(e);
+	let i = ho(e);
 	return {
 		...t,
 		[i]: {
@@ -8586,7 +8589,7 @@ var qg = { findPsk(e) {} };
 async function Jg(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new N("Could not find pskId referenced in proposal");
+		if (c === void 0) throw new M("Could not find pskId referenced in proposal");
 		return [await ip(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
@@ -8670,8 +8673,8 @@ var $g = V([
 }));
 hd($g), gd(e_), hd($g);
 function t_(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new wo("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new wo("Cannot send messages after being removed from group");
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new To("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new To("Cannot send messages after being removed from group");
 }
 var n_ = {
 	add: [],
@@ -8686,20 +8689,20 @@ function r_(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
 async function i_(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new N("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new N("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new N("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new N("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== sm(q(i)))))) return new N("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Id(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new N("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => jd(z(tp)(t.proposal.psk.preSharedKeyId), z(tp)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new N("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new N("Commit cannot contain multiple GroupContextExtensions proposals");
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new M("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new M("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new M("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new M("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== sm(q(i)))))) return new M("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Id(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new M("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => jd(z(tp)(t.proposal.psk.preSharedKeyId), z(tp)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new M("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new M("Commit cannot contain multiple GroupContextExtensions proposals");
 	let o = r_(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
 		let t = Xg(s.extensionData, 0);
-		if (t === void 0) return new Co("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => o_(t[0], e.leaf.capabilities))) return new N("Not all members support required capabilities");
-		if (!e.add.every((e) => o_(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new N("Commit contains add proposals of member without required capabilities");
+		if (t === void 0) return new wo("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => o_(t[0], e.leaf.capabilities))) return new M("Not all members support required capabilities");
+		if (!e.add.every((e) => o_(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new M("Commit contains add proposals of member without required capabilities");
 	}
 	return await a_(o, i);
 }
@@ -8707,8 +8710,8 @@ async function a_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
 		let n = Qg(e.extensionData, 0);
-		if (n === void 0) return new Co("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new N("Could not validate external credential");
+		if (n === void 0) return new wo("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new M("Could not validate external credential");
 	}
 }
 function o_(e, t) {
@@ -8719,41 +8722,41 @@ async function s_(e, t, n, r, i, a) {
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!om(u)) return new N("Received Ratchet Tree is not structurally sound");
-			let e = mo(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new N("hpke keys not unique");
+			if (!om(u)) return new M("Received Ratchet Tree is not structurally sound");
+			let e = ho(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new M("hpke keys not unique");
 			o.add(e);
-			let i = mo(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new N("signature keys not unique");
+			let i = ho(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new M("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
 			let d = l.leaf.leafNodeSource === "key_package" ? await d_(l.leaf, t, !1, n, r, a.signature) : await c_(l.leaf, sm(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (om(u)) return new N("Received Ratchet Tree is not structurally sound");
-			let t = mo(l.parent.hpkePublicKey);
-			if (o.has(t)) return new N("hpke keys not unique");
+			if (om(u)) return new M("Received Ratchet Tree is not structurally sound");
+			let t = ho(l.parent.hpkePublicKey);
+			if (o.has(t)) return new M("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
 				let n = J(t), r = hm(Y(n), X(e.length));
-				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new N("Unmerged leaf did not represent a non-blank descendant leaf node");
+				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new M("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new P("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new N("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new N("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new M("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new N("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new M("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await Xm(e, a.hash)) return new To("Unable to verify parent hash");
-	if (!jd(i, await Wm(e, a.hash))) return new N("Unable to verify tree hash");
+	if (!await Xm(e, a.hash)) return new Eo("Unable to verify parent hash");
+	if (!jd(i, await Wm(e, a.hash))) return new M("Unable to verify tree hash");
 }
 async function c_(e, t, n, r, i) {
-	if (!await Nf(e, n.groupId, t, i)) return new To("Could not verify leaf node signature");
+	if (!await Nf(e, n.groupId, t, i)) return new Eo("Could not verify leaf node signature");
 	let a = await u_(e, n, r);
 	if (a !== void 0) return a;
 }
@@ -8761,20 +8764,20 @@ function l_(e) {
 	if (e !== void 0) throw e;
 }
 async function u_(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new N("Could not validate credential");
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new M("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
 		let t = Xg(r.extensionData, 0);
-		if (t === void 0) return new Co("Could not decode required_capabilities");
-		if (!o_(t[0], e.capabilities)) return new N("LeafNode does not support required capabilities");
+		if (t === void 0) return new wo("Could not decode required_capabilities");
+		if (!o_(t[0], e.capabilities)) return new M("LeafNode does not support required capabilities");
 	}
-	if (!Id(e.extensions, e.capabilities)) return new N("LeafNode contains extension not listed in capabilities");
+	if (!Id(e.extensions, e.capabilities)) return new M("LeafNode contains extension not listed in capabilities");
 }
 async function d_(e, t, n, r, i, a) {
-	if (!await Pf(e, a)) return new To("Could not verify leaf node signature");
+	if (!await Pf(e, a)) return new Eo("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new N("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new M("Current time not within Lifetime");
 	}
 	let o = await u_(e, t, i);
 	if (o !== void 0) return o;
@@ -8782,31 +8785,31 @@ async function d_(e, t, n, r, i, a) {
 async function f_(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new N("LeafNode has credential that is not supported by member of the group");
-		let e = mo(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new N("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new M("LeafNode has credential that is not supported by member of the group");
+		let e = ho(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new M("hpke keys not unique");
 		r.add(e);
-		let s = mo(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== sm(q(a))) return new N("signature keys not unique");
+		let s = ho(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== sm(q(a))) return new M("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = mo(o.parent.hpkePublicKey);
-		if (r.has(e)) return new N("hpke keys not unique");
+		let e = ho(o.parent.hpkePublicKey);
+		if (r.has(e)) return new M("hpke keys not unique");
 		r.add(e);
 	}
 }
 async function p_(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new N("Invalid CipherSuite");
-	if (e.version !== t.version) return new N("Invalid mls version");
+	if (e.cipherSuite !== t.cipherSuite) return new M("Invalid CipherSuite");
+	if (e.version !== t.version) return new M("Invalid mls version");
 	let s = await f_(n, e.leafNode);
 	if (s !== void 0) return s;
 	let c = await d_(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await Bf(e, o)) return new To("Invalid keypackage signature");
-	if (jd(e.initKey, e.leafNode.hpkePublicKey)) return new N("Cannot have identicial init and encryption keys");
+	if (!await Bf(e, o)) return new Eo("Invalid keypackage signature");
+	if (jd(e.initKey, e.leafNode.hpkePublicKey)) return new M("Cannot have identicial init and encryption keys");
 }
 function m_(e, t) {
-	if (t[Y(J(e.removed))] === void 0) return new N("Tried to remove empty leaf node");
+	if (t[Y(J(e.removed))] === void 0) return new M("Tried to remove empty leaf node");
 }
 async function h_(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
@@ -8814,8 +8817,8 @@ async function h_(e, t, n, r, i, a) {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[mo(r.reference)];
-		if (i === void 0) throw new N("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[ho(r.reference)];
+		if (i === void 0) throw new M("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -8825,7 +8828,7 @@ async function h_(e, t, n, r, i, a) {
 			[t.proposal.proposalType]: [...n, t]
 		};
 	}, n_), c = new Uint8Array(a.kdf.size);
-	if (s.external_init.length > 0 || s.reinit.length > 0) throw new N("Unsupported proposal");
+	if (s.external_init.length > 0 || s.reinit.length > 0) throw new M("Unsupported proposal");
 	{
 		l_(await i_(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
 		let t = r_(s.group_context_extensions), [l, u] = await x_(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Jg(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
@@ -8846,7 +8849,7 @@ async function h_(e, t, n, r, i, a) {
 }
 function g_(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[mo(n.pskId)];
+		if (n.psktype === "external") return t[ho(n.pskId)];
 		if (e !== void 0 && jd(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
@@ -8868,29 +8871,29 @@ async function v_(e, t, n, r, i, a, o, s = Zg) {
 }
 async function y_(e, t, n, r, i, a, o, s = Zg) {
 	let c = await Vf(t, i.hash), l = await Lg(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new Co("Could not decode group secrets");
+	if (l === void 0) throw new wo("Could not decode group secrets");
 	let u = new Uint8Array(i.kdf.size), [d, f] = await Jg(l.psks, r, i, u), p = await Fg(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new Co("Could not decode group info");
-	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new N("No prior state passed for resumption");
-	if (!Id(p.groupContext.extensions, t.leafNode.capabilities)) throw new wo("client does not support every extension in the GroupContext");
+	if (p === void 0) throw new wo("Could not decode group info");
+	if (f.find((e) => e.psktype === "resumption") !== void 0) throw new M("No prior state passed for resumption");
+	if (!Id(p.groupContext.extensions, t.leafNode.capabilities)) throw new To("client does not support every extension in the GroupContext");
 	let m = ag(p) ?? a;
-	if (m === void 0) throw new wo("No RatchetTree passed and no ratchet_tree extension");
+	if (m === void 0) throw new To("No RatchetTree passed and no ratchet_tree extension");
 	let h = m[Y(J(p.signer))];
-	if (h === void 0) throw new N("Could not find signer leafNode");
-	if (h.nodeType === "parent") throw new N("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new N("Could not validate credential");
-	if (!await sg(p, h.leaf.signaturePublicKey, i.signature)) throw new To("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new N("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	if (h === void 0) throw new M("Could not find signer leafNode");
+	if (h.nodeType === "parent") throw new M("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(h.leaf.credential, h.leaf.signaturePublicKey)) throw new M("Could not validate credential");
+	if (!await sg(p, h.leaf.signaturePublicKey, i.signature)) throw new Eo("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new M("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
 	l_(await s_(m, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
 	let g = Rm(m, t.leafNode);
-	if (g === void 0) throw new N("Could not find own leaf when processing welcome");
+	if (g === void 0) throw new M("Could not find own leaf when processing welcome");
 	let _ = {
 		leafIndex: g,
 		privateKeys: { [Y(g)]: n.hpkePrivateKey }
 	}, ee = fh(m, g, J(p.signer)), te = l.pathSecret === void 0 ? _ : Vg(await Ug(await Bg(m, ee, l.pathSecret, i.kdf), g, i), _), [ne, v] = await dg(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await cg(p, l.joinerSecret, d, i)) throw new To("Could not verify confirmation tag");
+	if (!await cg(p, l.joinerSecret, d, i)) throw new Eo("Could not verify confirmation tag");
 	let y = await xg(X(m.length), v, i.kdf);
-	return _o(v), _o(l.joinerSecret), [{
+	return vo(v), vo(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: m,
 		privatePath: te,
@@ -8922,7 +8925,7 @@ async function b_(e, t, n, r, i, a = Zg) {
 	};
 	l_(await a_(r, a.authService));
 	let u = i.rng.randomBytes(i.kdf.size), d = await fg(u, i.kdf), f = await qh(d.confirmationKey, c, i.hash), p = await xg(1, await K(u, "encryption", i.kdf), i.kdf);
-	return _o(u), {
+	return vo(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -8938,7 +8941,7 @@ async function b_(e, t, n, r, i, a = Zg) {
 }
 async function x_(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new P("No sender index found for update proposal");
+		if (r === void 0) throw new N("No sender index found for update proposal");
 		return l_(await c_(a.update.leafNode, r, n, i, o)), l_(await f_(e, a.update.leafNode, r)), km(await t, a.update.leafNode, J(r));
 	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (l_(m_(n.remove, e)), Am(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
 		l_(await p_(s.add.keyPackage, n, e, r, a, i, o));
@@ -9010,16 +9013,16 @@ function k_(e, t, n) {
 		case "member": return zm(e, J(n.sender.leafIndex));
 		case "external": {
 			let e = A_(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new N("Received external but no external_sender extension");
+			if (e === void 0) throw new M("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new N("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new N("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new M("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new M("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new N("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new N("Commit contains no update path");
+			if (n.contentType !== "commit") throw new M("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new M("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
@@ -9027,13 +9030,13 @@ function A_(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
 		let e = Qg(n.extensionData, 0);
-		if (e === void 0) throw new Co("Could not decode ExternalSender");
+		if (e === void 0) throw new wo("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
 async function j_(e, t, n, r) {
-	if (n.content.contentType === "application") throw new wo("Can't make an application message public");
+	if (n.content.contentType === "application") throw new To("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
 		let i = await Qh(e, {
 			contentTbs: Ih(n.content, "mls_public_message", t),
@@ -9053,12 +9056,12 @@ async function j_(e, t, n, r) {
 	};
 }
 async function M_(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new wo("Can't make an application message public");
+	if (r.content.contentType === "application") throw new To("Can't make an application message public");
 	if (r.senderType === "member" && !await $h(e, {
 		contentTbs: Ih(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new To("Could not verify membership");
-	if (!await Gh(a === void 0 ? k_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new To("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new Eo("Could not verify membership");
+	if (!await Gh(a === void 0 ? k_(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Eo("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -9073,7 +9076,7 @@ async function P_(e, t) {
 	let { state: n, pskIndex: r = g_(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
 	t_(n);
 	let u = a ? "mls_public_message" : "mls_private_message", d = F_(n, o), f = await h_(n, d, J(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new wo("Cannot create externalCommit as a member");
+	if (f.additionalResult.kind === "externalCommit") throw new To("Cannot create externalCommit as a member");
 	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await oh(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
@@ -9082,39 +9085,39 @@ async function P_(e, t) {
 	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
 		extensions: te
-	}, v = Vg(ee === void 0 ? n.privatePath : Hg(n.privatePath, await i.hpke.exportPrivateKey(ee)), await Ug(Rg(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await zg(h, q(y.nodeIndex), y.secret, i.kdf), { signature: x, framedContent: S } = await Yh(n.groupContext, u, {
+	}, v = Vg(ee === void 0 ? n.privatePath : Hg(n.privatePath, await i.hpke.exportPrivateKey(ee)), await Ug(Rg(_), n.privatePath.leafIndex, i)), y = _.at(-1), b = y === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await zg(h, q(y.nodeIndex), y.secret, i.kdf), { signature: re, framedContent: x } = await Yh(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), C = await __(ne, u, S, x, await Wm(h, i.hash), n.confirmationTag, i.hash), w = await pg(n.keySchedule.initSecret, b, C, f.pskSecret, i.kdf), re = await qh(w.keySchedule.confirmationKey, C.confirmedTranscriptHash, i.hash), [ie, T, E] = await B_(a, n, c, S, {
-		contentType: S.contentType,
-		signature: x,
-		confirmationTag: re
-	}, i), ae = await I_(s, C, re, n, h, i, w, f, _, l), oe = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, c, n.signaturePrivateKey, i.signature), S = await __(ne, u, x, re, await Wm(h, i.hash), n.confirmationTag, i.hash), C = await pg(n.keySchedule.initSecret, b, S, f.pskSecret, i.kdf), ie = await qh(C.keySchedule.confirmationKey, S.confirmedTranscriptHash, i.hash), [ae, w, T] = await B_(a, n, c, x, {
+		contentType: x.contentType,
+		signature: re,
+		confirmationTag: ie
+	}, i), oe = await I_(s, S, ie, n, h, i, C, f, _, l), se = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [se, ce] = C_(n), le = {
-		groupContext: C,
+	}, [ce, le] = C_(n), ue = {
+		groupContext: S,
 		ratchetTree: h,
-		secretTree: await xg(X(h.length), w.encryptionSecret, i.kdf),
-		keySchedule: w.keySchedule,
+		secretTree: await xg(X(h.length), C.encryptionSecret, i.kdf),
+		keySchedule: C.keySchedule,
 		privatePath: v,
 		unappliedProposals: {},
-		historicalReceiverData: se,
-		confirmationTag: re,
+		historicalReceiverData: ce,
+		confirmationTag: ie,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: oe,
+		groupActiveState: se,
 		clientConfig: n.clientConfig
 	};
-	return _o(b), _o(w.encryptionSecret), _o(w.joinerSecret), {
-		newState: le,
-		welcome: ae,
-		commit: ie,
+	return vo(b), vo(C.encryptionSecret), vo(C.joinerSecret), {
+		newState: ue,
+		welcome: oe,
+		commit: ae,
 		consumed: [
-			...E,
-			...ce,
+			...T,
+			...le,
 			n.keySchedule.initSecret
 		]
 	};
@@ -9122,7 +9125,7 @@ async function P_(e, t) {
 function F_(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: ho(e)
+		reference: go(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
@@ -9206,7 +9209,7 @@ async function V_(e, t, n, r, i, a, o) {
 			pathSecret: await Jp(i, "UpdatePathNode", z(Yp)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new P("No overlap between provided private keys and update path");
+	throw new N("No overlap between provided private keys and update path");
 }
 function H_(e, t) {
 	let n = new Set(t);
@@ -9278,7 +9281,7 @@ var U_ = V([
 })), ev = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
 async function tv(e, t, n, r, i = ev) {
-	if (t.content.epoch < e.groupContext.epoch) throw new N("Cannot process message, epoch too old");
+	if (t.content.epoch < e.groupContext.epoch) throw new M("Cannot process message, epoch too old");
 	let a = await M_(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
@@ -9301,7 +9304,7 @@ async function tv(e, t, n, r, i = ev) {
 	return nv(e, a, "mls_public_message", n, i, r);
 }
 async function nv(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new N("Could not validate epoch");
+	if (t.content.epoch !== e.groupContext.epoch) throw new M("Could not validate epoch");
 	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await h_(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
@@ -9314,10 +9317,10 @@ async function nv(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new N("Cannot verify commit leaf node because no commiter leaf index found");
+		if (n === void 0) throw new M("Cannot verify commit leaf node because no commiter leaf index found");
 		l_(await c_(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), l_(await f_(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new N("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new M("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -9332,14 +9335,14 @@ async function nv(e, t, n, r, i, a) {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
 	} : e.groupContext, [u, d, f] = await rv(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Em(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await Wm(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new N("Received content as commit, but not auth");
+	if (t.auth.contentType !== "commit") throw new M("Received content as commit, but not auth");
 	let m = await __(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await pg(h, d, m, s.pskSecret, a.kdf);
-	if (!await Jh(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new To("Could not verify confirmation tag");
+	if (!await Jh(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Eo("Could not verify confirmation tag");
 	let _ = await xg(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: ee
 	}, [ne, v] = C_(e);
-	_o(d), _o(g.joinerSecret), _o(g.encryptionSecret);
+	vo(d), vo(g.joinerSecret), vo(g.encryptionSecret);
 	let y = [...v, h];
 	return {
 		newState: {
@@ -9391,7 +9394,7 @@ async function rv(e, t, n, r, i, a, o, s) {
 }
 async function iv(e, t, n, r, i, a, o) {
 	let s = await V_(e, t.privatePath, n, r, i, a, o), c = await Bg(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Vg(t.privatePath, await Ug(c, t.privatePath.leafIndex, o)), u = c[um(X(e.length))];
-	if (u === void 0) throw new P("Could not find secret for root");
+	if (u === void 0) throw new N("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/lib/e2ee/tsmls.ts
@@ -9417,7 +9420,7 @@ async function uv(e, t, n, r = null) {
 	try {
 		for (let [t, n] of o) {
 			let r = lv(e.ratchetTree[Number(t)]);
-			if (r && !S(await Bo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
+			if (r && !x(await Vo(n), r)) throw Error("mls: a path secret does not match the public key of its node");
 		}
 		return new dv({
 			...e,
@@ -9451,7 +9454,7 @@ var dv = class {
 			index: t / 2,
 			...sv(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [re((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [ie((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
@@ -9489,12 +9492,12 @@ var dv = class {
 	async process(e) {
 		let { publicMessage: t } = ov(e, "mls_public_message"), { content: n } = t;
 		if (n.contentType !== "commit" || n.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(n.epoch) !== this.epoch || !S(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(n.epoch) !== this.epoch || !x(n.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!n.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
 		let { newState: r } = await tv(this.state, t, qg, this.suite);
 		if (r.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
 		let { leafIndex: i } = n.sender, a = await uv(r, this.suite, this.privateKeys, i), [o, s] = [this, a].map((e) => e.leaves.find((e) => e.index === i));
-		if (!o || !s || !S(o.credential, s.credential) || !S(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
+		if (!o || !s || !x(o.credential, s.credential) || !x(o.signatureKey, s.signatureKey)) throw a.erase(), Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
@@ -9519,7 +9522,7 @@ async function pv(e, t, n) {
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [ko],
+		ciphersuites: [Ao],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
@@ -9537,7 +9540,7 @@ async function pv(e, t, n) {
 	};
 }
 async function mv() {
-	let e = await zo();
+	let e = await Bo();
 	return {
 		newApplicant: async (t) => pv(e, await e.signature.keygen(), t),
 		inspect: async (t) => fv(ov(t, "mls_key_package").keyPackage, e)
@@ -9546,7 +9549,7 @@ async function mv() {
 // src/lib/e2ee/support.ts
 var hv;
 function gv() {
-	return hv ??= _v().catch((e) => (D("e2ee unsupported", String(e)), hv = void 0, null)), hv;
+	return hv ??= _v().catch((e) => (E("e2ee unsupported", String(e)), hv = void 0, null)), hv;
 }
 async function _v() {
 	let [e, t] = await Promise.all([(async () => {
@@ -9565,7 +9568,7 @@ function vv(e, t) {
 		let a = e.get().consent.pending.length > 0;
 		a !== n && (n = a, t("withhold", { withheld: a }).catch((e) => {
 			let { code: t, retryAfterMs: a } = u(e);
-			D("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
+			E("withhold refused", t), t === "rate_limited" && (n = null, clearTimeout(r), r = setTimeout(i, a || 1e3));
 		}));
 	}, a = e.subscribe(i);
 	return () => {
@@ -9605,7 +9608,7 @@ var Cv = 200, wv = 6, Tv = 2e4, Ev = [
 	restart(e) {
 		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > Tv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
-				D("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
+				E("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
 			}, Cv * 2 ** this.doublings - Cv / 2 + e);
 		}, this.intervalMs + Cv / 2));
 	}
@@ -9778,7 +9781,7 @@ var Yv = class {
 		}
 		this.socket = i;
 		let a = (e, n) => {
-			D("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
+			E("ws ended", `${e} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : t.failed(n);
 		}, o = (e) => {
 			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
 				this.timeouts++, a("timeout", 0);
@@ -9842,12 +9845,12 @@ var Yv = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), this.resumedAt = Date.now(), D("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), this.resumedAt = Date.now(), E("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open"), this.handler.resumed?.(e);
 					},
 					reject: (e) => {
-						D("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, Bv.length)), Jv(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						E("resume refused", e.code), this.detach(1e3), e.code === "unavailable" && e.retryAfterMs > 0 && e.retryAfterMs < 1e3 && (this.attempt = Math.min(this.attempt, Bv.length)), Jv(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), e.send(JSON.stringify({
 					id: n,
@@ -9993,7 +9996,7 @@ var Yv = class {
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new l(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (D("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new l(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken, this.unencrypted = e.mayJoin ? "host" : e.unencrypted ? "guest" : ""), e.type === "lobby" && (E("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted, this.unencrypted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new l(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
@@ -10071,7 +10074,7 @@ var ay = 1e3, oy = class {
 	update(e) {
 		if (!e || this.stopped.signal.aborted) return;
 		let t = this.current;
-		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (D("server address changed", this.current), this.moved());
+		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (E("server address changed", this.current), this.moved());
 	}
 }, sy = 2e3, cy = 1e5, ly = .3, uy = 3, dy = 30, fy = 150, py = 1e4, my = class {
 	congested = 0;
@@ -10110,9 +10113,9 @@ var ay = 1e3, oy = class {
 			rtcpMuxPolicy: "require",
 			...t.frames && Hu
 		}), this.serverAddress = new oy(this.pc, () => t.serverMoved()), this.audioLimit.watch(this.pc, () => this.sender("microphone"), () => void this.after(() => this.limitAudio())), this.watchCamera(), this.pc.oniceconnectionstatechange = () => {
-			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), D("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), E("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
-			D("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
+			E("connection", this.pc.connectionState), this.pc.connectionState === "connected" && t.iceState("connected"), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
 		};
 	}
 	async answer(e) {
@@ -10166,7 +10169,7 @@ var ay = 1e3, oy = class {
 				iceServers: e
 			});
 		} catch (e) {
-			D("setConfiguration refused", String(e));
+			E("setConfiguration refused", String(e));
 		}
 	}
 	transceiver(e) {
@@ -10178,11 +10181,11 @@ var ay = 1e3, oy = class {
 	}
 	async limitAudio() {
 		let e = this.sender("microphone"), t = e?.getParameters(), n = t?.encodings?.[0], { maxBitrate: r } = this.audioLimit;
-		e && t && n && n.maxBitrate !== r && (D("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => D("setParameters refused", String(e))));
+		e && t && n && n.maxBitrate !== r && (E("audio limit", r ?? "none"), Object.assign(n, { maxBitrate: r }), await e.setParameters(t).catch((e) => E("setParameters refused", String(e))));
 	}
 	async watchCamera() {
 		for (; this.pc.signalingState !== "closed";) {
-			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && st(r.values(), t);
+			let e = this.sender("camera"), [t, n] = e?.track ? e.getParameters().encodings ?? [] : [], r = n && await e?.getStats().catch(() => void 0), i = t && r && ct(r.values(), t);
 			i?.height !== this.reducedCamera?.height && (this.reducedCamera = i, this.after(() => this.tune("camera"))), await new Promise((e) => setTimeout(e, hy));
 		}
 	}
@@ -10192,17 +10195,17 @@ var ay = 1e3, oy = class {
 		if (!t || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = at(e, r.length, {
+		let { width: i = 0, height: a = 0 } = this.reducedCamera ?? t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = ot(e, r.length, {
 			width: i,
 			height: a
-		}, o, tt.get(t.track));
+		}, o, nt.get(t.track));
 		r.forEach((e, t) => Object.assign(e, s[t]));
 		let c = this.hooks.modeFor(e);
 		c && r.length === 1 && Object.assign(r[0], { scalabilityMode: c }), e === "screen" && (n.degradationPreference = "maintain-resolution");
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			D("setParameters refused", String(e));
+			E("setParameters refused", String(e));
 		}
 	}
 	after(e) {
@@ -10246,7 +10249,7 @@ var ay = 1e3, oy = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, D("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
+		this.asking || this.stopped || (this.asking = !0, E("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
 			this.asking = !1, this.connected || this.later(vy);
 		}));
 	}
@@ -10321,7 +10324,7 @@ var ay = 1e3, oy = class {
 	}
 	retryAfter(e) {
 		let { code: t, retryAfterMs: n } = u(e);
-		D("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || xy);
+		E("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || xy);
 	}
 };
 function Cy(e) {
@@ -10390,7 +10393,7 @@ var ky = class {
 		}
 	}
 	failed(e, t) {
-		if (D("view failed", t.code), t.code !== "session_gone") {
+		if (E("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.set(t.track, {
 				...t,
 				width: -1
@@ -10469,7 +10472,7 @@ var jy = {
 	accountRejoin = -1;
 	stay = 0;
 	constructor(e, t, n, r, i) {
-		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new Kt(e, r.asksConsent);
+		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i, this.sendConsent = new qt(e, r.asksConsent);
 	}
 	get peer() {
 		return this.peerNow;
@@ -10491,7 +10494,7 @@ var jy = {
 				else if (c.code === "lobby") i = await this.knock();
 				else if (Wy(c) && a++ < Ly) await Uy(Math.max(c.retryAfterMs, qv(a, Math.random)));
 				else if (e && Gy(c)) await this.countDown(c);
-				else if (c.code === "network" && Date.now() - n > zy && o++ < Ry) D("join timed out");
+				else if (c.code === "network" && Date.now() - n > zy && o++ < Ry) E("join timed out");
 				else throw s;
 			}
 			if (t !== this.stay) throw new l("interrupted");
@@ -10564,10 +10567,10 @@ var jy = {
 			...s && {
 				e2ee: My,
 				features: [
-					...Ot,
+					...kt,
 					"call-resumption",
 					"viewers-2",
-					...Xe() ? ["av1"] : []
+					...Ze() ? ["av1"] : []
 				]
 			}
 		}, t).catch((e) => {
@@ -10584,7 +10587,7 @@ var jy = {
 		let n = this.encryption?.text ?? this.plain;
 		if (!n) throw new l("session_gone");
 		if (e === "record.start") return await this.requestRecording(t);
-		let r = this.encryption?.telephones, [i, a] = xt({
+		let r = this.encryption?.telephones, [i, a] = St({
 			type: e,
 			...t
 		}, this.store.get().knocks);
@@ -10646,7 +10649,7 @@ var jy = {
 		await this.ask("chat", {
 			text: e,
 			everywhere: t,
-			archivable: St(this.store.get())
+			archivable: Ct(this.store.get())
 		});
 	}
 	async editLine(e, t) {
@@ -10694,7 +10697,7 @@ var jy = {
 		await this.need().request("record.key", {
 			connector: e,
 			recording: t,
-			sealed: C(r)
+			sealed: S(r)
 		});
 	}
 	async stopRecording() {
@@ -10722,8 +10725,8 @@ var jy = {
 	joined(e, t, n, r) {
 		if (this.signaling !== e) return;
 		let i = t.encryption;
-		if (Zt(i ? $t(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
-		D("joined", t.participant), this.views = new ky((t) => e.request("view", { views: t })), this.subscriptions = new Sy(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
+		if (Qt(i ? en(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
+		E("joined", t.participant), this.views = new ky((t) => e.request("view", { views: t })), this.subscriptions = new Sy(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
 		let a = new by({
 			restart: () => (e.checkPath(), e.request("restart", {})),
 			rejoin: () => {
@@ -10737,7 +10740,7 @@ var jy = {
 			}
 		});
 		this.encryption = r && i ? this.encrypt(e, r, t) : null;
-		let o = this.encryption ? null : new Vt(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new gy(t.iceServers, {
+		let o = this.encryption ? null : new Ht(this.sendConsent, (t, n) => e.request(t, n)), s = (e) => !o || o.maySend ? e : null, c = new gy(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => s(this.publishing.trackFor(e)),
 			modeFor: (e) => this.publishing.modeFor(e),
@@ -10748,12 +10751,14 @@ var jy = {
 		});
 		this.recovery = a, this.packets = new ry(), this.packets.watch(c.pc, () => e.checkPath()), this.peerNow = c, this.plain = o, this.stopReporting = vv(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
-		this.lastPass = t.pass, this.store.dispatch({
+		this.lastPass = t.pass;
+		let u = this.store.get();
+		u.screen === "meeting" && u.recording.active && !t.recording?.active && this.hooks.recordingOver("interrupted", !1), this.store.dispatch({
 			type: "joined",
 			reply: t
 		}), this.encryption && i ? this.encryption.start(i) : this.store.dispatch({
 			type: "encryption",
-			update: un(i)
+			update: dn(i)
 		}), o?.start(i ? "client" : "policy", (e) => c.setTrack(e, s(this.publishing.trackFor(e)))), this.publishing.attach({
 			setTrack: (e, t) => c.setTrack(e, s(t)),
 			mute: (t, n) => e.request("mute", {
@@ -10763,8 +10768,8 @@ var jy = {
 			publish: (t) => e.request("publish", { publications: t }),
 			unpublish: (t) => e.request("unpublish", { tracks: t })
 		}, n, t.tracks), this.subscribe(), this.readHistory(e);
-		let { captionsIn: u } = this.store.get();
-		u && e.request("captions", { language: u }).catch(() => void 0);
+		let { captionsIn: d } = this.store.get();
+		d && e.request("captions", { language: d }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
 		return new Iu(t, this.store, n, {
@@ -10775,7 +10780,7 @@ var jy = {
 			entered: this.entry.observeEpochs?.(),
 			unencryptable: (e) => this.publishing.stopUnencryptable(e),
 			failed: (t) => {
-				D("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				E("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			}
 		});
 	}
@@ -10791,23 +10796,23 @@ var jy = {
 				this.counts.offers++, this.answer(e);
 				return;
 			case "media":
-				D("media", e.state), this.recovery?.server(e.state);
+				E("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				D("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				E("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				zn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
+				Bn(e.participant) && !e.resumed && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && zn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && Bn(n) && e.reason !== "moved" && !e.resuming && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -10825,7 +10830,7 @@ var jy = {
 				return;
 			}
 			case "moved":
-				D("moved", e.room), this.subscriptions?.forgetTracks(), this.signaling && this.readHistory(this.signaling), this.playSound();
+				E("moved", e.room), this.subscriptions?.forgetTracks(), this.signaling && this.readHistory(this.signaling), this.playSound();
 				break;
 			case "role":
 				this.entry.keep(t.room, this.lastPass = e.pass), e.role === t.role ? this.hooks.linksReset?.() : this.hooks.role(e.role);
@@ -10849,10 +10854,10 @@ var jy = {
 		this.subscribe();
 	}
 	readHistory(e) {
-		Je(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
+		Ye(this.store.get(), "readChat") && this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => D("no history", u(e).code));
+		}), (e) => E("no history", u(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -10861,18 +10866,18 @@ var jy = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			D("offer", e.number);
+			E("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), D("answered", e.number);
+				}), E("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
 				let n = u(e);
-				D("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				E("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
@@ -10884,11 +10889,11 @@ var jy = {
 	}
 	selectTracks() {
 		if (this.encryption?.started === !1) return null;
-		let e = this.store.get(), t = Vn(e);
+		let e = this.store.get(), t = Hn(e);
 		return {
 			present: t,
 			wanted: this.entry.selectTracks?.(e) ?? t,
-			wantsAll: Je(e, "subscribe") && (this.entry.wantsAllTracks?.() ?? !0)
+			wantsAll: Ye(e, "subscribe") && (this.entry.wantsAllTracks?.() ?? !0)
 		};
 	}
 	receiversChanged(e) {
@@ -10918,7 +10923,7 @@ var jy = {
 		}), this.hooks.back());
 	}
 	lost(e) {
-		switch (D("session lost", e), e) {
+		switch (E("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -10950,7 +10955,7 @@ var jy = {
 			} catch (n) {
 				if (t !== this.stay) return;
 				let r = u(n);
-				if (D("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
+				if (E("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
 				if (r.code === "removed") return this.removed("removed", r.detail);
 				if (r.detail === "replaced") return this.over("replaced");
 				if (Iy.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
@@ -11179,7 +11184,7 @@ globalThis.document?.addEventListener("visibilitychange", () => void lb());
 // src/lib/captions/passages.ts
 var ub = 330;
 function db(e) {
-	return (Mt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
+	return (Nt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
 var fb = class {
 	send;
@@ -11341,7 +11346,7 @@ var Tb = class {
 				language: this.language
 			});
 		}).catch((e) => {
-			D("caption dropped", u(e).code), u(e).code === "forbidden" && this.fail(u(e));
+			E("caption dropped", u(e).code), u(e).code === "forbidden" && this.fail(u(e));
 		});
 	}
 	async repeatRequest(e, t) {
@@ -11381,15 +11386,15 @@ var Tb = class {
 	ignoreBOM: !0
 }), Nb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
 function Pb({ mls: e }, { label: t, sender: n }, r) {
-	return y(v(Db), e.authenticator, x(v(t)), x(v(n)), r);
+	return y(v(Db), e.authenticator, re(v(t)), re(v(n)), r);
 }
 async function Fb(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
 		iv: n.take(Ab)
 	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, jb), r.subarray(jb)];
-	if (!await Ea(new Uint8Array(Nb(e, t.sender)?.signatureKey ?? []), Pb(e, t, a), i)) throw Error("invalid signature");
-	let o = new E(a), [s, c, l] = [
+	if (!await Da(new Uint8Array(Nb(e, t.sender)?.signatureKey ?? []), Pb(e, t, a), i)) throw Error("invalid signature");
+	let o = new T(a), [s, c, l] = [
 		o.integer(6),
 		o.bytes16(),
 		o.bytes16()
@@ -11421,20 +11426,20 @@ var Ib = class {
 		return new Set(Array.from(this.epochs.get(e)?.members.values() ?? [], ({ participant: e }) => e));
 	}
 	isEarly(e) {
-		return e.length >= 4 && new E(e).integer(4) > this.newest;
+		return e.length >= 4 && new T(e).integer(4) > this.newest;
 	}
 	async seal(e, t, { topic: n, to: r, payload: i }) {
 		let a = this.epochs.get(e);
 		if (!a) throw new l("e2ee_no_key");
 		if (r && !Nb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
-		let o = y(b(++this.sequence, 6), x(v(n)), x(v(r)), i), s = await a.mls.sign(Pb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(Ab));
+		let o = y(b(++this.sequence, 6), re(v(n)), re(v(r)), i), s = await a.mls.sign(Pb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(Ab));
 		return y(b(e, 4), c, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: c
 		}, a.key, y(s, o))));
 	}
 	async open(e, t) {
-		let n = new E(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
+		let n = new T(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
 		let i = `${e.sender}/${e.label}`, a = await Fb(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
@@ -11497,7 +11502,7 @@ var Hb = class {
 function Kb(e) {
 	let t = v(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new l("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
-	return x(t);
+	return re(t);
 }
 function qb(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
@@ -11556,7 +11561,7 @@ var Xb = class {
 		let i = Gb(), a = y(i, Kb(t), qb(n, Lb)), o;
 		try {
 			return await new Promise((n, s) => {
-				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + re(i), (e, r) => {
+				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + ie(i), (e, r) => {
 					e === "not_found" ? s(new l(e, `the recipient has no handler for ${t}`)) : e ? s(new l("internal", `the recipient's handler for ${t} failed`)) : n(r);
 				}), this.channels.send({
 					topic: "sotto.request",
@@ -11565,7 +11570,7 @@ var Xb = class {
 				}).catch(s);
 			});
 		} finally {
-			clearTimeout(o), this.pending.delete(e + re(i));
+			clearTimeout(o), this.pending.delete(e + ie(i));
 		}
 	}
 	onRequest(e, t) {
@@ -11597,13 +11602,13 @@ var Xb = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new E(r), a = i.take(Ub);
-		if (t === "sotto.chunk") return this.streams.append(n, re(a), i.integer(4), i.take(i.left));
+		let i = new T(r), a = i.take(Ub);
+		if (t === "sotto.chunk") return this.streams.append(n, ie(a), i.integer(4), i.take(i.left));
 		let [o, s] = [Wb.decode(i.bytes16()), Wb.decode(i.take(i.left))];
-		t === "sotto.response" && this.pending.get(n + re(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
+		t === "sotto.response" && this.pending.get(n + ie(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
-		let l = this.streams.open(n, re(a));
+		let l = this.streams.open(n, ie(a));
 		queueMicrotask(() => c({
 			from: n,
 			name: s,
@@ -11620,7 +11625,7 @@ var Xb = class {
 		await this.channels.send({
 			topic: "sotto.response",
 			to: e,
-			payload: y(t, x(v(a)), o)
+			payload: y(t, re(v(a)), o)
 		}).catch(() => void 0);
 	}
 }, Zb = {
@@ -12004,21 +12009,21 @@ var px = class {
 	busy: 6
 }, Cx = 1, wx = 204800, Tx = 7948800, Ex = 16, Dx = 25, Ox = 16, kx = (e, t) => v(`sotto ${e} 1 ${t}`), Ax = b(0, 1);
 async function jx(e, t, n) {
-	let r = new E(t);
-	if (r.integer(1) !== xx.identity) throw T();
+	let r = new T(t);
+	if (r.integer(1) !== xx.identity) throw w();
 	let i = r.bytes16(), a = r.integer(1);
-	if (a < 1 || a > 5) throw T();
+	if (a < 1 || a > 5) throw w();
 	let o = Array.from({ length: a }, () => r.bytes16()), s = r.bytes16();
 	r.end();
 	let c = await Es(o, e.roots, n);
 	if (!c?.names.includes(e.domain)) throw new l("untrusted", "certificate not trusted for the domain");
 	if (!await Cs(c, y(kx(e.service, "identity"), Ax, i), s)) throw new l("untrusted", "invalid identity signature");
-	let u = new E(i);
-	if (u.integer(1) !== Cx) throw T();
+	let u = new T(i);
+	if (u.integer(1) !== Cx) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw T();
+		if (m.has(e)) throw w();
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new l("untrusted", "identity is for a different domain");
@@ -12026,7 +12031,7 @@ async function jx(e, t, n) {
 	return {
 		service: e.service,
 		domain: d,
-		hash: await ie(i),
+		hash: await ae(i),
 		until: p * 1e3,
 		keys: m,
 		chain: o
@@ -12044,23 +12049,23 @@ async function Mx(e) {
 	throw new l("untrusted", "no common cipher suite");
 }
 async function Nx(e, t, n) {
-	let r = await n.generate(), i = y(b(xx.open, 1), b(Cx, 1), b(t, 2), e.hash), { enc: a, context: o } = await ks(n, Ds, e.keys.get(t), y(kx(e.service, "open"), Ax, i)), s = y(i, x(a), x(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+	let r = await n.generate(), i = y(b(xx.open, 1), b(Cx, 1), b(t, 2), e.hash), { enc: a, context: o } = await ks(n, Ds, e.keys.get(t), y(kx(e.service, "open"), Ax, i)), s = y(i, re(a), re(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
 		finish: (t) => Px(e.service, n, r, c, s, t)
 	};
 }
 async function Px(e, t, n, r, i, a) {
-	let o = new E(a);
-	if (o.integer(1) !== xx.accept) throw T();
+	let o = new T(a);
+	if (o.integer(1) !== xx.accept) throw w();
 	let s = o.take(Ex), c = o.bytes16(), u = o.take(32);
 	o.end();
-	let d = await Fx(e, r, await (await As(t, Os, n, c, y(kx(e, "accept"), Ax, await ie(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
-	if (!S(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
+	let d = await Fx(e, r, await (await As(t, Os, n, c, y(kx(e, "accept"), Ax, await ae(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
+	if (!x(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
 	return new Ix(e, s, d.binding, d.toService, d.toClient);
 }
 async function Fx(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ie(y(kx(e, "transcript"), Ax, ...a)), s = sx(yx, n, t);
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ae(y(kx(e, "transcript"), Ax, ...a)), s = sx(yx, n, t);
 	for (let e of [t, n]) e.fill(0);
 	let c = (t, n) => ux(yx, s, y(kx(e, t), Ax, o), n), l = async (e) => {
 		let t = c(`${e} key`, 32), n = await bx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
@@ -12094,11 +12099,11 @@ var Ix = class {
 	}
 	async open(e) {
 		let t = e.slice(0, Dx);
-		if (!S(t, y(b(xx.data, 1), this.id, b(this.came++, 8)))) throw T();
+		if (!x(t, y(b(xx.data, 1), this.id, b(this.came++, 8)))) throw w();
 		try {
 			return new Uint8Array(await bx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Dx)));
 		} catch {
-			throw T();
+			throw w();
 		}
 	}
 	parameters(e, t, n) {
@@ -12283,7 +12288,7 @@ async function Kx(e, t) {
 function qx(e) {
 	return e.startsWith("b_");
 }
-var Jx = class extends l {}, Yx = class {
+var Jx = class extends l {}, Yx = class extends l {}, Xx = 6e4, Zx = 1500, Qx = class {
 	domain;
 	asking;
 	nonce = "";
@@ -12300,15 +12305,23 @@ var Jx = class extends l {}, Yx = class {
 		});
 	}
 	async request(e, t, n = {}) {
+		for (let r = Date.now() + Xx;;) try {
+			return await this.attemptRequest(e, t, n);
+		} catch (e) {
+			if (!(e instanceof Yx) || Date.now() >= r) throw e;
+			await new Promise((e) => setTimeout(e, Zx * (1 + Math.random())));
+		}
+	}
+	async attemptRequest(e, t, n) {
 		let { status: r, headers: i, body: a } = await this.send(e, t, n), o = i["dpop-nonce"];
 		if (o && (this.nonce = o), r < 400) return a;
 		let { code: s } = a ?? {};
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw Xx(r);
+			throw $x(r);
 		}
-		throw Xx({
+		throw $x({
 			status: r,
 			headers: i,
 			body: a
@@ -12348,37 +12361,37 @@ var Jx = class extends l {}, Yx = class {
 		};
 	}
 };
-function Xx({ headers: e, body: t }) {
+function $x({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: i = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new Jx(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new Jx(r, i) : n === "/problems/password-queue" ? new Yx(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var Zx = 16, Qx = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => C((await ie(y(v(e), b(0, 1), t))).subarray(0, Zx))));
-async function $x(e) {
-	return (await Qx(e)).join(".");
+var eS = 16, tS = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await ae(y(v(e), b(0, 1), t))).subarray(0, eS))));
+async function nS(e) {
+	return (await tS(e)).join(".");
 }
-function eS(e) {
-	return tS(e, async (e, t) => t);
+function rS(e) {
+	return iS(e, async (e, t) => t);
 }
-async function tS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await nS(e, n) : e, c = new Yx(s, r, i);
+async function iS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await aS(e, n) : e, c = new Qx(s, r, i);
 	try {
-		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(w(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await $x(s),
+				fingerprint: await nS(s),
 				basis: o
 			},
-			keys: n.map(w),
+			keys: n.map(C),
 			clockOffsetMs: r
 		});
 	} finally {
 		c.close();
 	}
 }
-async function nS(e, t) {
-	let n = await Qx(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function aS(e, t) {
+	let n = await tS(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new l("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -12386,12 +12399,12 @@ async function nS(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function rS(e) {
-	let t = await iS(e);
+async function oS(e) {
+	let t = await sS(e);
 	if (t?.pin === "differs") throw new l("identity_changed");
 	return t?.service ?? null;
 }
-async function iS(e) {
+async function sS(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -12404,15 +12417,15 @@ async function iS(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new l("network", `status ${t.status}`);
-	return aS(oS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	return cS(lS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function aS(e, t) {
+async function cS(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await cS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await dS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -12426,30 +12439,30 @@ async function aS(e, t) {
 		pinned: i
 	};
 }
-function oS(e) {
+function lS(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new l("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => w(String(e)))
+		roots: n.map((e) => C(String(e)))
 	};
 }
-function sS(e, t) {
-	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => S(e, t)));
+function uS(e, t) {
+	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
 }
-async function cS({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => lS(await ie(e))))];
+async function dS({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => fS(await ae(e))))];
 }
-function lS(e) {
-	return re(e).toUpperCase().replace(/..(?=.)/g, "$&:");
+function fS(e) {
+	return ie(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function uS(e, t) {
-	let n = await tS(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function pS(e, t) {
+	let n = await iS(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: i } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!i) throw new l("no_keys");
 		return {
-			...oS(i),
+			...lS(i),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -12471,9 +12484,9 @@ async function uS(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function dS(e, t) {
+function mS(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await rS((e, t) => fetch(n + String(e), t));
+		let e = await oS((e, t) => fetch(n + String(e), t));
 		if (!e) throw new l("no_accounts");
 		return {
 			known: e,
@@ -12484,15 +12497,15 @@ function dS(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => eS(await r()),
-		fetchKmsTrust: async (e) => uS(await r(), e)
+		fetchIssuer: async () => rS(await r()),
+		fetchKmsTrust: async (e) => pS(await r(), e)
 	};
 }
-function fS(e, t) {
+function hS(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function pS(e, t = e) {
-	if (e.readyState === "ended") throw new Pe("missing", "the track has ended");
+function gS(e, t = e) {
+	if (e.readyState === "ended") throw new Fe("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
 	let r = setInterval(() => {
@@ -12504,7 +12517,7 @@ function pS(e, t = e) {
 	}, 100);
 	return n;
 }
-var mS = class extends Ie {
+var _S = class extends Le {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -12517,13 +12530,13 @@ var mS = class extends Ie {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: pS(r),
+			device: gS(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => pS(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => gS(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -12535,8 +12548,8 @@ var mS = class extends Ie {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				fS(e, t.kind);
-				let n = pS(e, t);
+				hS(e, t.kind);
+				let n = gS(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -12545,31 +12558,31 @@ var mS = class extends Ie {
 				throw i.abort(), n.aborted || reportError(e), e;
 			}
 		}).catch((e) => {
-			throw new Pe("processor", e);
+			throw new Fe("processor", e);
 		});
 	}
 };
 // sdk/src/origin.ts
-function hS(e) {
+function vS(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof l) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new l("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new l("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/speakerpool.ts
-var gS = 8, _S = [], vS = /* @__PURE__ */ new Set(), yS = () => _S.shift() ?? document.createElement("audio");
-function bS(e) {
-	if (Ve() === "safari" && He()) {
-		for (; e && _S.length < gS;) _S.push(document.createElement("audio"));
-		for (let t of [...vS, ..._S]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
+var yS = 8, bS = [], xS = /* @__PURE__ */ new Set(), SS = () => bS.shift() ?? document.createElement("audio");
+function CS(e) {
+	if (He() === "safari" && Ue()) {
+		for (; e && bS.length < yS;) bS.push(document.createElement("audio"));
+		for (let t of [...xS, ...bS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
 	}
 }
-Xy(() => bS(Ee("speaker")));
+Xy(() => CS(De("speaker")));
 // src/lib/meeting/audio.ts
-var xS = [
+var wS = [
 	523.25,
 	659.25,
 	783.99
-], SS = 1400, CS = 1e3, wS = class {
+], TS = 1400, ES = 1e3, DS = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -12579,7 +12592,7 @@ var xS = [
 		this.holder = e, this.blocked = t;
 	}
 	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), vS.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), xS.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
 		for (let [t, n] of e) {
 			let e = this.sinks.get(t) ?? this.add(t);
 			this.tracks.get(e) !== n && this.attachTrack(e, n);
@@ -12594,49 +12607,49 @@ var xS = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		bS(e), He() && await document.createElement("audio").setSinkId(e), De("speaker", e), await Promise.all([...this.sinks.values()].map((e) => ES(e)));
+		CS(e), Ue() && await document.createElement("audio").setSinkId(e), Oe("speaker", e), await Promise.all([...this.sinks.values()].map((e) => kS(e)));
 	}
 	async updateSpeaker() {
-		let e = (await Ue()).speaker.some((e) => e.id === Ee("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => ES(t, e)));
+		let e = (await We()).speaker.some((e) => e.id === De("speaker"));
+		await Promise.all([...this.sinks.values()].map((t) => kS(t, e)));
 	}
-	async chime(e = xS) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = yS();
-		await ES(r);
+	async chime(e = wS) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = SS();
+		await kS(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, SS)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, TS)), r.srcObject = null, await t.close();
 	}
 	add(e) {
-		let t = yS();
-		return vS.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+		let t = SS();
+		return xS.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await ES(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await kS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	replayLater(e) {
 		setTimeout(() => {
 			e.paused && this.tracks.get(e)?.readyState === "live" && (document.hidden || this.play(e), e.paused && this.replayLater(e));
-		}, CS);
+		}, ES);
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, TS = /* @__PURE__ */ new WeakMap();
-async function ES(e, t = !0) {
-	if (!He()) return;
-	let n = Promise.resolve(TS.get(e)).then(() => {
-		let n = t ? Ee("speaker") : "";
+}, OS = /* @__PURE__ */ new WeakMap();
+async function kS(e, t = !0) {
+	if (!Ue()) return;
+	let n = Promise.resolve(OS.get(e)).then(() => {
+		let n = t ? De("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	TS.set(e, n), await n, TS.get(e) !== n && await TS.get(e);
+	OS.set(e, n), await n, OS.get(e) !== n && await OS.get(e);
 }
 // sdk/src/playback.ts
-var DS = (e, t) => `${e}/${t}`, OS = class extends wS {
+var AS = (e, t) => `${e}/${t}`, jS = class extends DS {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -12650,23 +12663,23 @@ var DS = (e, t) => `${e}/${t}`, OS = class extends wS {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, DS(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, AS(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
 		}
 	}
-}, kS = 6e4, AS = 2e3, jS = /* @__PURE__ */ new Set([
+}, MS = 6e4, NS = 2e3, PS = /* @__PURE__ */ new Set([
 	"bad_request",
 	"forbidden",
 	"not_found",
 	"connector_uncertified"
-]), MS = {
+]), FS = {
 	off: "the server has no recording connector; it needs the program sotto with recording.enabled",
 	unapproved: "the recording connector has not been approved; see `sotto kms approve`",
 	unencrypted: "the meeting is not end-to-end encrypted"
 };
-function NS(e) {
+function IS(e) {
 	let [, t, n] = /^rk_([0-9a-f-]{36})\.([\w-]{43})$/.exec(e) ?? [];
 	if (!t || !n) throw TypeError("the key must be one from createRecordingKey of the server entry");
 	return {
@@ -12674,7 +12687,7 @@ function NS(e) {
 		fileKey: Uint8Array.from(atob(n.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0))
 	};
 }
-var PS = class {
+var LS = class {
 	store;
 	room;
 	attempt = null;
@@ -12682,7 +12695,7 @@ var PS = class {
 		this.store = e, this.room = t, e.subscribe(() => this.followRecorder());
 	}
 	async start(e) {
-		let t = NS(e);
+		let t = IS(e);
 		if (this.attempt) throw new l("conflict", "this client is already recording");
 		let n;
 		await new Promise((e, r) => {
@@ -12694,8 +12707,8 @@ var PS = class {
 				resolve: e,
 				reject: r
 			};
-			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), kS), this.room.startRecording(!0).then((e) => {
-				e && this.finish(i, new l("unavailable", MS[e] ?? "the recording connector does not respond"));
+			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), MS), this.room.startRecording(!0).then((e) => {
+				e && this.finish(i, new l("unavailable", FS[e] ?? "the recording connector does not respond"));
 			}, (e) => this.finish(i, e));
 		}).finally(() => clearTimeout(n));
 	}
@@ -12709,15 +12722,15 @@ var PS = class {
 		let { me: t, screen: n, encryption: r, recording: i } = this.store.get();
 		if (n !== "meeting" || e.hasStarted && !i.active) return this.finish(e, new l("interrupted", "the recording has ended"));
 		e.hasStarted = i.active, e.hasStarted && e.hasKey && e.resolve();
-		let a = r.members.find((e) => nn(e) && e.connector?.admittedBy === t)?.participant ?? "";
+		let a = r.members.find((e) => rn(e) && e.connector?.admittedBy === t)?.participant ?? "";
 		a !== e.connector && (e.connector = a, a && this.deliverKey(e, a));
 	}
 	async deliverKey(e, t) {
 		for (; this.attempt === e && e.connector === t;) try {
 			return await this.room.sendFileKey(t, e.id, e.fileKey), e.hasKey = !0, this.followRecorder();
 		} catch (t) {
-			if (jS.has(u(t).code)) return this.abandon(e, t);
-			await new Promise((e) => setTimeout(e, AS));
+			if (PS.has(u(t).code)) return this.abandon(e, t);
+			await new Promise((e) => setTimeout(e, NS));
 		}
 	}
 	abandon(e, t) {
@@ -12728,7 +12741,7 @@ var PS = class {
 	}
 };
 // sdk/src/trackstats.ts
-function FS(e, t) {
+function RS(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -12747,7 +12760,7 @@ function FS(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function IS(e, t) {
+function zS(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -12756,15 +12769,15 @@ function IS(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var LS = [
+var BS = [
 	"microphone",
 	"camera",
 	"screen"
-], RS = 1e3;
-function zS(e, t = [...LS, "screen-audio"]) {
+], VS = 1e3;
+function HS(e, t = [...BS, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var BS = class {
+var US = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -12773,45 +12786,45 @@ var BS = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: i, publishing: a } = this.parts;
-		zS(e, n ? ["screen"] : LS), fS(t, e === "microphone" ? "audio" : "video"), n && fS(n, "audio");
-		for (let t of n ? [e, "screen-audio"] : [e]) if (!Je(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
+		HS(e, n ? ["screen"] : BS), hS(t, e === "microphone" ? "audio" : "video"), n && hS(n, "audio");
+		for (let t of n ? [e, "screen-audio"] : [e]) if (!Ye(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
 		let o = n ? [t, n] : [t];
 		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new l("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		zS(e, LS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		HS(e, BS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		zS(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		HS(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: i } = this.parts;
-		if (zS(t), n && !Je(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
+		if (HS(t), n && !Ye(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
 		let a = this.subscribing.then(async () => {
-			this.subscriptions.set(DS(e, t), n), i.subscribe();
+			this.subscriptions.set(AS(e, t), n), i.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && i.peer && await i.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = a.catch(() => void 0), await a;
 	}
 	setVolume(e, t, n) {
-		if (zS(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(DS(e, t), n), this.parts.playback.applyVolumes();
+		if (HS(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(AS(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		zS(t);
+		HS(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = IS(n, r);
-		await new Promise((e) => setTimeout(e, RS));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? FS(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = zS(n, r);
+		await new Promise((e) => setTimeout(e, VS));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? RS(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Je(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(DS(e, t)) ?? this.parts.autoSubscribe;
+		let t = Ye(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(AS(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	wantsAll() {
@@ -12847,11 +12860,11 @@ var BS = class {
 	}
 };
 // sdk/src/meeting.ts
-async function VS(e) {
-	let t = new HS(e);
+async function WS(e) {
+	let t = new GS(e);
 	return await t.join(), t;
 }
-var HS = class {
+var GS = class {
 	tracks;
 	data;
 	captions;
@@ -12876,7 +12889,7 @@ var HS = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: f, subscribe: p, dispatch: m } = Qy(Dn(n, "en"), On);
+		let { get: f, subscribe: p, dispatch: m } = Qy(On(n, "en"), kn);
 		this.store = {
 			get: f,
 			subscribe: p,
@@ -12884,9 +12897,9 @@ var HS = class {
 		}, m({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new mS((e) => void this.tracks.handleEnded(e));
+		}), this.media = new _S((e) => void this.tracks.handleEnded(e));
 		let h = navigator.mediaCapabilities;
-		this.publishing = new et(this.store, this.media, {
+		this.publishing = new tt(this.store, this.media, {
 			codec: s,
 			scalability: Yy(s, h?.encodingInfo.bind(h)),
 			failed: (e, t) => this.emit("problem", {
@@ -12898,11 +12911,11 @@ var HS = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), ht(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new OS(this.speakers, this.store), this.stay = new qy(this.store, this.publishing, this.sinks, {
-			socket: Oe(e),
+		}), gt(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new jS(this.speakers, this.store), this.stay = new qy(this.store, this.publishing, this.sinks, {
+			socket: ke(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: dS(e, u),
+			identity: mS(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -12914,7 +12927,10 @@ var HS = class {
 				data: a,
 				observeEpochs: () => this.channels.startSession()
 			}
-		}, jy), this.tracks = new BS({
+		}, {
+			...jy,
+			recordingOver: (e) => this.emit("recordingEnded", { reason: e || "stopped" })
+		}), this.tracks = new US({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
@@ -12925,7 +12941,7 @@ var HS = class {
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.recorder = new PS(this.store, this.stay), this.channels = new ix(this.store, this.stay, a), this.data = new Xb(this.channels), p((e) => {
+		}), this.recorder = new LS(this.store, this.stay), this.channels = new ix(this.store, this.stay, a), this.data = new Xb(this.channels), p((e) => {
 			this.draw(e), cb(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
@@ -12938,7 +12954,7 @@ var HS = class {
 		Zy(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(hS(this.server));
+			await this.stay.enter().catch(vS(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -12996,10 +13012,10 @@ var HS = class {
 		return this.store.get().role;
 	}
 	get participants() {
-		return vn(this.store.get());
+		return yn(this.store.get());
 	}
 	get people() {
-		return Bn(this.store.get());
+		return Vn(this.store.get());
 	}
 	get knocks() {
 		return this.store.get().knocks;
@@ -13014,7 +13030,7 @@ var HS = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return WS(this.store.get());
+		return qS(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -13027,16 +13043,16 @@ var HS = class {
 		return this.store.get().own;
 	}
 	set(e, t) {
-		return t && !Je(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
+		return t && !Ye(this.store.get(), e) ? Promise.reject(new l("forbidden", `the token does not allow the source ${e}`)) : this.publishing.set(e, t);
 	}
 	devices() {
-		return Ue();
+		return We();
 	}
 	async use(e, { id: t }) {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = US(t, n), i = new $y(e, (t) => {
+		let r = KS(t, n), i = new $y(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -13044,7 +13060,7 @@ var HS = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Un(this.store.get()), US(e, t))?.track ?? null;
+		return this.find(Wn(this.store.get()), KS(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -13071,7 +13087,7 @@ var HS = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", WS(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", qS(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -13091,7 +13107,7 @@ var HS = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = Un(e);
+		let t = Wn(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
 			r.show(eb(i?.of ?? "", e.encryption), i?.track ?? null);
@@ -13108,35 +13124,35 @@ var HS = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: HS,
-	Tracks: BS,
+	Meeting: GS,
+	Tracks: US,
 	DataExchange: Xb,
 	Captions: Eb
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var US = (e, t) => t === "screen" ? `${e}/screen` : e, WS = ({ link: e, media: t }) => ({
+var KS = (e, t) => t === "screen" ? `${e}/screen` : e, qS = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function GS({ server: e, room: t, hostToken: n }) {
-	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(hS(e))).hostToken;
+async function JS({ server: e, room: t, hostToken: n }) {
+	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(vS(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var KS = {
+var YS = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, qS = 18e5, JS = class {
+}, XS = 18e5, ZS = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < qS || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < XS || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -13151,8 +13167,8 @@ var KS = {
 			at: Date.now()
 		});
 	}
-}, YS = (e) => Math.min(6e4, 1e3 * e / 3);
-function XS(e, t, n = globalThis) {
+}, QS = (e) => Math.min(6e4, 1e3 * e / 3);
+function $S(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -13164,7 +13180,7 @@ function XS(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var ZS = 100, QS = 20, $S = class {
+var eC = 100, tC = 20, nC = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -13182,7 +13198,7 @@ var ZS = 100, QS = 20, $S = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === ZS) {
+		if (!this.collecting || this.collecting.uris.length === eC) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -13192,7 +13208,7 @@ var ZS = 100, QS = 20, $S = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, QS)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, tC)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -13201,25 +13217,25 @@ var ZS = 100, QS = 20, $S = class {
 		}
 	}
 };
-function eC(e, t) {
-	let n = new $S(`kms://${e}/keys/`, async (e) => {
+function rC(e, t) {
+	let n = new nC(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function tC(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new $S(n, async (e) => {
+function iC(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new nC(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
-			resourceIds: C(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
-		}), i = new Set(re(w(String(n))).match(/.{32}/g));
+			resourceIds: S(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
+		}), i = new Set(ie(C(String(n))).match(/.{32}/g));
 		return new Map(e.filter((e) => i.has(r(e))).map((e) => [e, !0]));
 	});
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var nC = {
+var aC = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -13229,7 +13245,7 @@ var nC = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, rC = class {
+}, oC = class {
 	caller;
 	asking;
 	fetchKey;
@@ -13237,7 +13253,7 @@ var nC = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = tC(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = eC(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Wx({
+		this.caller = n, this.markDirect = iC(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = rC(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Wx({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -13250,16 +13266,16 @@ var nC = {
 		});
 	}
 	async createKeys(e, t) {
-		return cC(await this.ask("create", "/keys", {
+		return dC(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return lC((await this.ask("retrieve", e)).key);
+		return fC((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
-		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = w(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
+		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = C(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
 		return i.fill(0), {
 			resourceUri: n,
 			key: a,
@@ -13267,12 +13283,12 @@ var nC = {
 		};
 	}
 	async bindKey(e, t) {
-		return lC((await this.ask("update", e, { resourceUri: t })).key);
+		return fC((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...aC(t),
+			...cC(t),
 			more: !0
 		}));
 	}
@@ -13285,7 +13301,7 @@ var nC = {
 			after: t
 		} : n);
 		return {
-			...aC(r),
+			...cC(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -13293,7 +13309,7 @@ var nC = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return cC(await this.ask("retrieve", `${e}/keys`, t));
+		return dC(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -13341,7 +13357,7 @@ var nC = {
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new l(n, r);
-		return String(iC(t).output);
+		return String(sC(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -13350,10 +13366,10 @@ var nC = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = aC(e), n = [...t.authorizations];
+		let t = cC(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = aC(e).authorizations;
-			if (n.push(...i), n.length > oC) throw new l("internal", `more than ${oC} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = cC(e).authorizations;
+			if (n.push(...i), n.length > lC) throw new l("internal", `more than ${lC} users`);
 			r = e.more && i.length > 0;
 		}
 		return {
@@ -13381,7 +13397,7 @@ var nC = {
 			requestId: El(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), iC(await this.reach(t))) : iC(n);
+		return n.status === 499 ? (this.asking.close(), sC(await this.reach(t))) : sC(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -13393,7 +13409,7 @@ var nC = {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = C(await wl(n, e.session.binding)), o = await e.ask({
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await wl(n, e.session.binding)), o = await e.ask({
 			requestId: El(),
 			method: "create",
 			uri: "/session",
@@ -13406,23 +13422,23 @@ var nC = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", iC(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", sC(o), this.shown = i;
 	}
 };
-function iC(e) {
+function sC(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new l(i ?? nC[t] ?? "internal", n.slice(r.length));
+	throw new l(i ?? aC[t] ?? "internal", n.slice(r.length));
 }
-var aC = (e) => ({
-	...sC,
+var cC = (e) => ({
+	...uC,
 	...e.resource
-}), oC = 5e4, sC = {
+}), lC = 5e4, uC = {
 	keyUris: [],
 	authorizations: []
-}, cC = (e) => Promise.all((e.keys ?? []).map(lC));
-async function lC(e) {
+}, dC = (e) => Promise.all((e.keys ?? []).map(fC));
+async function fC(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -13430,7 +13446,7 @@ async function lC(e) {
 	};
 }
 // src/lib/account/pending.ts
-var uC = class {
+var pC = class {
 	host;
 	device = null;
 	reserved = null;
@@ -13463,7 +13479,7 @@ var uC = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, dC = "/v1/session/wipe", fC = class {
+}, mC = "/v1/session/wipe", hC = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -13488,20 +13504,20 @@ var uC = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", dC, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", mC, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", dC, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", mC, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, pC = 1e4, mC = 2e3, hC = 6e5, gC = 1500, _C = /^\/api\/v1\/(?!messaging\/(?!phone))/, vC = class {
+}, gC = 1e4, _C = 2e3, vC = 6e5, yC = 1500, bC = /^\/api\/v1\/(?!messaging\/(?!phone))/, xC = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = KS;
+	state = YS;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -13514,10 +13530,10 @@ var uC = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new JS();
+	enrollment = new ZS();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new fC({
+		this.with = e, this.wipe = new hC({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -13529,7 +13545,7 @@ var uC = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new uC({
+		}, this.pendingSignIn = new pC({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -13636,7 +13652,7 @@ var uC = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await yC(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await SC(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -13647,15 +13663,15 @@ var uC = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await yC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => lS(w(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await SC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => fS(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !_C.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !bC.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
 			dpop: await Tl(a, {
@@ -13668,13 +13684,13 @@ var uC = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + hC ? null : Al(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + vC ? null : Al(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return eS(await this.describeIssuerSource(e));
+		return rS(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return uS(await this.describeIssuerSource(e), t);
+		return pS(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -13687,7 +13703,7 @@ var uC = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < pC)) {
+		if (!(Date.now() - this.checked < gC)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -13705,7 +13721,7 @@ var uC = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < mC)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < _C)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -13742,7 +13758,7 @@ var uC = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new l("no_keys");
-		let r = new rC(oS(n), this.with.origin, t, this.with.connect);
+		let r = new oC(lS(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -13756,26 +13772,26 @@ var uC = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await iS(this.with.fetch);
+		let e = await sS(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new l("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await cS(t),
+				offered: await dS(t),
 				isPinned: !0
 			}
 		}), new l("identity_changed");
 		let i = await this.with.vault.get("trust");
-		this.known || this.trust(i ?? t), n === "matches" && i && sS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await cS(this.known) });
+		this.known || this.trust(i ?? t), n === "matches" && i && uS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await dS(this.known) });
 		let a = this.known;
-		return sS(a, t) || await this.doubt(await cS(a), t), this.show({ service: "there" }), a;
+		return uS(a, t) || await this.doubt(await dS(a), t), this.show({ service: "there" }), a;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await cS(t)
+			offered: await dS(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -13786,7 +13802,7 @@ var uC = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed || this.state.unverifiedService) throw new l("identity_changed");
-		return this.identity ??= new Yx(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new Qx(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -13802,7 +13818,7 @@ var uC = class {
 		}
 	}
 	async refreshIfReachable() {
-		let e = gC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = yC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
 			await Promise.race([this.fresh().catch(() => void 0), new Promise((n) => {
@@ -13837,18 +13853,18 @@ var uC = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (qx(e.user.id)) return bC(await this.request("POST", "/v1/session/key", {
+		if (qx(e.user.id)) return CC(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return bC(await this.request("POST", a, {
+		return CC(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(bC(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(CC(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -13875,18 +13891,18 @@ var uC = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - YS(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - QS(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), pC), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), gC), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await $x(e) : ""
+			fingerprint: e ? await nS(e) : ""
 		};
 	}
 	show(e) {
@@ -13895,8 +13911,8 @@ var uC = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, yC = (e) => Promise.all(e.map(async (e) => C(await ie(e))));
-function bC(e, t, n) {
+}, SC = (e) => Promise.all(e.map(async (e) => S(await ae(e))));
+function CC(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -13905,17 +13921,17 @@ function bC(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function xC(e, t, n = {}) {
+async function wC(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function SC(e) {
-	return new TextDecoder().decode(w(e.split(".")[1] ?? "")).includes("\"unc\":");
+function TC(e) {
+	return new TextDecoder().decode(C(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var CC = class {
+var EC = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -13923,8 +13939,8 @@ var CC = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !SC(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await xC(await this.host.keys(), "get-sign-in");
+		if (!e || !TC(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await wC(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => u(e).code);
@@ -13942,7 +13958,7 @@ var CC = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => xC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
+		if (!await this.useConfirmer((e) => wC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -13956,7 +13972,7 @@ var CC = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await xC(r, "get-sign-in")).waiting === 0) continue;
+				if ((await wC(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -13968,7 +13984,7 @@ var CC = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, wC = class {
+}, DC = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -14012,7 +14028,7 @@ var CC = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, TC = "/api/v1/messaging", EC = 65536, DC = 1e4, OC = 1e3, kC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), AC = (e) => e.slice(e.lastIndexOf("@") + 1), jC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, MC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), NC = 3e3, PC = 5e3, FC = (e, t) => `${e}/${t}`, IC = class {
+}, OC = "/api/v1/messaging", kC = 65536, AC = 1e4, jC = 1e3, MC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), NC = (e) => e.slice(e.lastIndexOf("@") + 1), PC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, FC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), IC = 3e3, LC = 5e3, RC = (e, t) => `${e}/${t}`, zC = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -14031,17 +14047,17 @@ var CC = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: FC(e, t),
+			key: RC(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < NC || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < IC || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(FC(e, t))?.keys() ?? []];
+		return [...this.typists.get(RC(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -14086,13 +14102,13 @@ var CC = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = FC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), PC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = RC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), LC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, LC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, RC = new Map(Object.entries({
+}, BC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, VC = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -14114,23 +14130,23 @@ var CC = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function zC(e) {
-	return [...e.normalize("NFKD").replace(LC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => RC.get(e) ?? e).join("").toLowerCase();
+function HC(e) {
+	return [...e.normalize("NFKD").replace(BC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => VC.get(e) ?? e).join("").toLowerCase();
 }
-function BC(e) {
+function UC(e) {
 	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !zC(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !HC(e);
 }
-var VC = class {
+var WC = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = zC(t);
+		let n = HC(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(zC(e))?.size ?? 0) > 1 || BC(e);
+		return (this.bearers.get(HC(e))?.size ?? 0) > 1 || UC(e);
 	}
-}, HC = 3e4, UC = 1e3, WC = 4e3, GC = 6, KC = /* @__PURE__ */ new Set([
+}, GC = 3e4, KC = 1e3, qC = 4e3, JC = 6, YC = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -14140,19 +14156,19 @@ var VC = class {
 	"browser_storage",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => u(e).code === t, qC = (e) => KC.has(u(e).code);
-function JC(e) {
-	return Math.min(200 * 2 ** e, WC) * (.5 + Math.random() / 2);
+]), Z = (e, t) => u(e).code === t, XC = (e) => YC.has(u(e).code);
+function ZC(e) {
+	return Math.min(200 * 2 ** e, qC) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!qC(e) || t + 1 === GC) throw e;
-		await new Promise((e) => setTimeout(e, JC(t)));
+		if (!XC(e) || t + 1 === JC) throw e;
+		await new Promise((e) => setTimeout(e, ZC(t)));
 	}
 }
-var YC = class {
+var QC = class {
 	backend;
 	nonce = "";
 	onOverdue;
@@ -14160,7 +14176,7 @@ var YC = class {
 		this.backend = e;
 	}
 	watchRequest(e) {
-		let t = setTimeout(() => this.onOverdue?.(), UC);
+		let t = setTimeout(() => this.onOverdue?.(), KC);
 		return e.finally(() => clearTimeout(t));
 	}
 	call(e, t, n) {
@@ -14178,8 +14194,8 @@ var YC = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + TC + t, {
-			signal: AbortSignal.timeout(HC),
+		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + OC + t, {
+			signal: AbortSignal.timeout(GC),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -14201,7 +14217,7 @@ var YC = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, TC + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, OC + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -14211,22 +14227,22 @@ var YC = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, XC = "@xmpp.invalid", ZC = 256, QC = (e) => e.endsWith(XC);
-function $C(e) {
+}, $C = "@xmpp.invalid", ew = 256, tw = (e) => e.endsWith($C);
+function nw(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${XC}`;
-	return n.length > ZC ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${$C}`;
+	return n.length > ew ? "" : n;
 }
-function ew(e) {
+function rw(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return QC(e) && $C(t) === e ? t : "";
+		return tw(e) && nw(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function tw(e) {
+function iw(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -14234,17 +14250,17 @@ function tw(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var nw = 200, rw = 320, iw = 16, aw = 5e3, ow = class {
+var aw = 200, ow = 320, sw = 16, cw = 5e3, lw = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new VC();
+	namesakes = new WC();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${AC(e.backend.account)}`;
+		this.services = e, this.suffix = `@${NC(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -14253,13 +14269,13 @@ var nw = 200, rw = 320, iw = 16, aw = 5e3, ow = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= rw && !QC(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(ew).map((e) => ({
+		let t = e.filter((e) => e.length <= ow && !tw(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(rw).map((e) => ({
 			account: e,
-			name: ew(e),
+			name: rw(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += nw) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + nw)))));
+		for (let e = 0; e < t.length; e += aw) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + aw)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -14281,8 +14297,8 @@ var nw = 200, rw = 320, iw = 16, aw = 5e3, ow = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += nw) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + nw)));
+		for (let e = 0; e < t.length; e += aw) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + aw)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -14290,13 +14306,13 @@ var nw = 200, rw = 320, iw = 16, aw = 5e3, ow = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(AC)])].slice(0, iw), n = (e) => t.indexOf(AC(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(NC)])].slice(0, sw), n = (e) => t.indexOf(NC(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, aw));
+			}, cw));
 		}
 	}
 	remember(e) {
@@ -14313,9 +14329,9 @@ var nw = 200, rw = 320, iw = 16, aw = 5e3, ow = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, sw = 65535, cw = 4294967295, lw = 20, uw = 45, dw = 8, fw = 2056, pw;
-function mw(e, t) {
-	let n = pw ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, uw = 65535, dw = 4294967295, fw = 20, pw = 45, mw = 8, hw = 2056, gw;
+function _w(e, t) {
+	let n = gw ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -14323,7 +14339,7 @@ function mw(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function hw(e) {
+function vw(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -14333,7 +14349,7 @@ function hw(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* gw(e) {
+async function* yw(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -14341,41 +14357,41 @@ async function* gw(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* _w(e, t) {
-	let n = $(2, fw, dw, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
+async function* bw(e, t) {
+	let n = $(2, hw, mw, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = v(t.name), a = y($(4, 67324752), $(2, lw), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), a = y($(4, 67324752), $(2, fw), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield a;
 		let [o, s, c] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) o = mw(o, e), s += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = _w(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of gw(hw(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
-		if (Math.max(s, c) >= cw) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of yw(vw(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
+		if (Math.max(s, c) >= dw) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, o, c, s);
 		yield d;
-		let f = i >= cw ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? uw : lw;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, cw)), e, f)), i += a.length + c + d.length;
+		let f = i >= dw ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? pw : fw;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, dw)), e, f)), i += a.length + c + d.length;
 	}
-	yield* r, yield vw(r.length, r.reduce((e, t) => e + t.length, 0), i);
+	yield* r, yield xw(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
-function vw(e, t, n) {
-	let r = Math.min(e, sw), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, cw), Math.min(n, cw)), $(2, 0));
-	return e < sw && t < cw && n < cw ? i : y($(4, 101075792), $(8, 44), $(2, uw, uw), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function xw(e, t, n) {
+	let r = Math.min(e, uw), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, dw), Math.min(n, dw)), $(2, 0));
+	return e < uw && t < dw && n < dw ? i : y($(4, 101075792), $(8, 44), $(2, pw, pw), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var yw = 1, bw = "the content cannot be decrypted";
-function xw(e) {
+var Sw = 1, Cw = "the content cannot be decrypted";
+function ww(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var Sw = (e) => e.length > 0 ? e : void 0;
-async function* Cw(e, t = []) {
+var Tw = (e) => e.length > 0 ? e : void 0;
+async function* Ew(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var ww = class {
+var Dw = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -14385,7 +14401,7 @@ var ww = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return hw(_w(this.listEntries(e, t), this.started));
+		return vw(bw(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -14413,7 +14429,7 @@ var ww = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: Cw(a, n)
+					content: Ew(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -14423,7 +14439,7 @@ var ww = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: yw,
+			format: Sw,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -14431,7 +14447,7 @@ var ww = class {
 		};
 		yield {
 			name: "export.json",
-			content: Cw({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: Ew({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -14442,7 +14458,7 @@ var ww = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: o || void 0,
-				error: a ? bw : void 0
+				error: a ? Cw : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (o && u(e).code === "forbidden") return [];
 				throw e;
@@ -14459,10 +14475,10 @@ var ww = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* gw(e.files.open(t));
+			yield* yw(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = u(e);
-			if (qC(e) || t === "unauthorized") throw e;
+			if (XC(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -14472,7 +14488,7 @@ var ww = class {
 		for (let e of [a, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${xw(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${ww(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -14492,14 +14508,14 @@ var ww = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: Sw(f),
+			accounts: Tw(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: Sw(h),
-			error: t.unreadable ? bw : void 0
+			files: Tw(h),
+			error: t.unreadable ? Cw : void 0
 		};
 	}
-}, Tw = class {
+}, Ow = class {
 	space;
 	transport;
 	report;
@@ -14560,7 +14576,7 @@ var ww = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function Ew({ kms: e }, t, n) {
+async function kw({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -14569,77 +14585,77 @@ async function Ew({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/attachment.ts
-var Dw = 2 ** 31, Ow = 4 << 20, kw = 12, Aw = 255, jw = (e) => Math.max(1, Math.ceil(e / Ow));
-function Mw(e) {
+var Aw = 2 ** 31, jw = 4 << 20, Mw = 12, Nw = 255, Pw = (e) => Math.max(1, Math.ceil(e / jw));
+function Fw(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
-		id: re(t),
+		id: ie(t),
 		key: btoa(String.fromCharCode(...n)),
 		size: e
 	};
 }
-function Nw(e = []) {
+function Iw(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function Pw(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Aw ? [
+function Lw(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Nw ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var Fw = (e) => typeof e == "object" && e ? e : {}, Iw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Lw(e) {
-	let { id: t, key: n, size: r } = Fw(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Iw(r, 0, Dw) ? {
+var Rw = (e) => typeof e == "object" && e ? e : {}, zw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function Bw(e) {
+	let { id: t, key: n, size: r } = Rw(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && zw(r, 0, Aw) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Rw(e) {
-	let [t, { width: n, height: r }] = [Lw(e), Fw(e)];
-	return t && t.size <= 524288 && Iw(n, 1, 1024) && Iw(r, 1, 1024) ? {
+function Vw(e) {
+	let [t, { width: n, height: r }] = [Bw(e), Rw(e)];
+	return t && t.size <= 524288 && zw(n, 1, 1024) && zw(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function zw(e) {
+function Hw(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Fw(e), [i, a] = [Lw(e), Rw(r)];
+		let { name: t, type: n, preview: r } = Rw(e), [i, a] = [Bw(e), Vw(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: Pw(t),
+			name: Lw(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function Bw({ id: e, size: t }, n) {
+function Uw({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var Vw = ({ key: e }, t) => crypto.subtle.importKey("raw", w(e), "AES-GCM", !1, [t]);
-async function Hw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(kw));
+var Ww = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function Gw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Mw));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Bw(e, t)
-	}, await Vw(e, "encrypt"), n)));
+		additionalData: Uw(e, t)
+	}, await Ww(e, "encrypt"), n)));
 }
-async function Uw(e, t, n) {
+async function Kw(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, kw),
-		additionalData: Bw(e, t)
-	}, i = await crypto.subtle.decrypt(r, await Vw(e, "decrypt"), n.subarray(kw)).catch(() => null);
+		iv: n.subarray(0, Mw),
+		additionalData: Uw(e, t)
+	}, i = await crypto.subtle.decrypt(r, await Ww(e, "decrypt"), n.subarray(Mw)).catch(() => null);
 	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(i);
 }
 // src/lib/messaging/callcontent.ts
-function Ww(e) {
+function qw(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -14647,17 +14663,17 @@ function Ww(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : kC(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : MC(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var Gw = "sotto messaging 1", Kw = 128, qw = 12, Jw = 16, Yw = 64;
-function Xw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var Jw = "sotto messaging 1", Yw = 128, Xw = 12, Zw = 16, Qw = 64;
+function $w({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		Gw,
+		Jw,
 		e,
 		t,
 		n,
@@ -14665,19 +14681,19 @@ function Xw({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function Zw(e) {
+function eT(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${Gw} content`)
+		info: v(`${Jw} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function Qw(e) {
+async function tT(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -14689,22 +14705,22 @@ async function Qw(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function $w(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Kw) * Kw).fill(32);
+function nT(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Yw) * Yw).fill(32);
 	return n.set(t), n;
 }
-function eT(e) {
-	return qw + $w(e).length + Jw;
+function rT(e) {
+	return Xw + nT(e).length + Zw;
 }
-async function tT(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(qw)), i = await crypto.subtle.encrypt({
+async function iT(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Xw)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Xw(t)
-	}, e, $w(n));
+		additionalData: $w(t)
+	}, e, nT(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function nT(e) {
+function aT(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -14713,54 +14729,54 @@ function nT(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > Yw) return null;
+		if ("[{".includes(e) && ++r > Qw) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function rT(e, t, n) {
+async function oT(e, t, n) {
 	try {
-		let r = w(n), i = {
+		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, qw),
-			additionalData: Xw(t)
+			iv: r.subarray(0, Xw),
+			additionalData: $w(t)
 		};
-		return nT(await crypto.subtle.decrypt(i, e, r.subarray(qw)));
+		return aT(await crypto.subtle.decrypt(i, e, r.subarray(Xw)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var iT = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function aT(e) {
+var sT = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function cT(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return iT(t) && iT(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return sT(t) && sT(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function oT({ sender: e, thread: t, sequence: n }, r, i) {
+function lT({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function sT(e, t) {
+function uT(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== oT(r, t, a) ? e : {
+	return !a || i !== lT(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var cT = 80, lT = 320, uT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function dT({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return uT(i) ? e === i && t === "message" && !n && !r : !uT(e);
+var dT = 80, fT = 320, pT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function mT({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return pT(i) ? e === i && t === "message" && !n && !r : !pT(e);
 }
-function fT(e, { userId: t, clientId: n = "" }) {
-	if (!e || !uT(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? lT : cT).join("") } : {};
+function hT(e, { userId: t, clientId: n = "" }) {
+	if (!e || !pT(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? fT : dT).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -14772,14 +14788,14 @@ function fT(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var pT = 32, mT = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function hT(e) {
+var gT = 32, _T = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function vT(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = Ww(e.call), a = zw(e.files), o = aT(e.quote), s = tw(e.undelivered);
+	let i = qw(e.call), a = Hw(e.files), o = cT(e.quote), s = iw(e.undelivered);
 	return {
 		text: t,
-		mentions: mT(n),
+		mentions: _T(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -14788,18 +14804,18 @@ function hT(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function gT(e) {
-	if (eT(e) > 65536) throw new l("too_large", `a message has at most ${EC} bytes of ciphertext`);
+function yT(e) {
+	if (rT(e) > 65536) throw new l("too_large", `a message has at most ${kC} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
 }
-function _T(e) {
+function bT(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function vT(e, t, n) {
+async function xT(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -14809,14 +14825,14 @@ async function vT(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: mT((await e.open({
-			..._T(n),
+		emoji: _T((await e.open({
+			...bT(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= pT && p.set(n, [...p.get(n) ?? [], e]);
-	let m = hT(d), h = !!n.deletedBy;
+	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= gT && p.set(n, [...p.get(n) ?? [], e]);
+	let m = vT(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -14833,21 +14849,43 @@ async function vT(e, t, n) {
 		...n.omitted ? { omitted: n.omitted } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && uT(s) && { webhook: d.webhook }
+		...d && pT(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/refusal.ts
-function yT(e) {
+var ST = [
+	[
+		"forbidden",
+		/a contact rule of /,
+		"contact_rule"
+	],
+	[
+		"too_large",
+		/members can react/,
+		"too_many_reactions"
+	],
+	[
+		"too_large",
+		/at most \d+ members$/,
+		"too_many_members"
+	],
+	[
+		"too_large",
+		/at most \d+ mentions$/,
+		"too_many_mentions"
+	]
+];
+function CT(e) {
 	let { code: t, message: n } = u(e);
-	return t === "forbidden" && n.includes("a contact rule of ") ? "contact_rule" : void 0;
+	return ST.find(([e, r]) => t === e && r.test(n))?.[2];
 }
 // src/lib/messaging/outbox.ts
-var bT = /* @__PURE__ */ new Set([
+var wT = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), xT = (e) => qC(e) || bT.has(u(e).code), ST = class {
+]), TT = (e) => XC(e) || wT.has(u(e).code), ET = class {
 	store;
 	submit;
 	changed;
@@ -14903,8 +14941,8 @@ var bT = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (xT(e)) throw e;
-				return this.store.setError(t, u(e).code, yT(e));
+				if (TT(e)) throw e;
+				return this.store.setError(t, u(e).code, CT(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -14919,9 +14957,9 @@ var bT = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, JC(t.failures++));
+		}, ZC(t.failures++));
 	}
-}, CT = class {
+}, DT = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -14929,7 +14967,7 @@ var bT = /* @__PURE__ */ new Set([
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
 			throw Z(e, "not_found") ? new l("no_push") : e;
-		}), n = w(t), r;
+		}), n = C(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
 			t && i.join() !== n.join() && await t.unsubscribe(), r = await e.subscribe({
@@ -14950,28 +14988,28 @@ var bT = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, wT = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), TT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", ET = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
-function DT(e) {
+}, OT = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), kT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", AT = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+function jT(e) {
 	let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
 	return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
 }
-function OT(e) {
+function MT(e) {
 	let t = 0;
 	for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
 	return String(t % 10);
 }
-var kT = 96, AT = 4, jT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", MT = RegExp(`(\\p{Script=Han})(${jT}?)`, "gu"), NT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), PT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), FT = RegExp(`(?<=..)(?:${PT.join("|")})$`, "u");
-function IT(e) {
-	if (ET.test(e) || DT(e)) return "";
-	if (/\p{Nd}/u.test(e)) return OT(e.codePointAt(0));
+var NT = 96, PT = 4, FT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", IT = RegExp(`(\\p{Script=Han})(${FT}?)`, "gu"), LT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), RT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), zT = RegExp(`(?<=..)(?:${RT.join("|")})$`, "u");
+function BT(e) {
+	if (AT.test(e) || jT(e)) return "";
+	if (/\p{Nd}/u.test(e)) return MT(e.codePointAt(0));
 	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - kT)), wT.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - NT)), OT.get(t) ?? t.replace("ß", "ss");
 }
-var LT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, IT);
-function RT(e) {
+var VT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, BT);
+function HT(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : LT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : VT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -14979,12 +15017,12 @@ function RT(e) {
 		offsets: [...r, e.length]
 	};
 }
-function zT(e) {
-	let t = e.replace(FT, "");
-	return t.length >= AT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(MT)?.length ?? 0) < 2 ? t : t.replace(MT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${jT}?` : n);
+function UT(e) {
+	let t = e.replace(zT, "");
+	return t.length >= PT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(IT)?.length ?? 0) < 2 ? t : t.replace(IT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${FT}?` : n);
 }
 // src/lib/messaging/matches.ts
-var BT = `${[
+var WT = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -14993,12 +15031,12 @@ var BT = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, VT = `(?![${BT}])[\\p{L}\\p{Nd}]\\p{M}*`, HT = RegExp(`^${VT}`, "u"), UT = RegExp(`${VT}$`, "u"), WT = /[^][\p{M}\uff9e\uff9f]*/gu, GT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), KT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function qT(e, t) {
-	let n = t.map(GT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (HT.test(e) ? `(?<!${VT})` : "") + KT(e) + (UT.test(e) ? `(?!\\p{M}|${VT})` : ""));
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, GT = `(?![${WT}])[\\p{L}\\p{Nd}]\\p{M}*`, KT = RegExp(`^${GT}`, "u"), qT = RegExp(`${GT}$`, "u"), JT = /[^][\p{M}\uff9e\uff9f]*/gu, YT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), XT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function ZT(e, t) {
+	let n = t.map(YT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (KT.test(e) ? `(?<!${GT})` : "") + XT(e) + (qT.test(e) ? `(?!\\p{M}|${GT})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(WT)) for (r += GT(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(JT)) for (r += YT(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -15013,55 +15051,55 @@ function qT(e, t) {
 	return a;
 }
 // src/lib/messaging/variants.ts
-var JT = 3, YT = /^(?:[stdm]|ll|re|ve|)$/, XT = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
-function ZT(e) {
+var QT = 3, $T = /^(?:[stdm]|ll|re|ve|)$/, eE = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function tE(e) {
 	let [t = "", ...n] = e.split("'"), r = n.join("'");
 	if (n.length > 0) return [
 		t.length > 1 && r !== "t" ? t : "",
 		r,
 		...n
-	].filter((e) => !YT.test(e));
+	].filter((e) => !$T.test(e));
 	let i = [e];
-	for (let e of NT) {
+	for (let e of LT) {
 		let t = i.at(-1);
-		t.startsWith(e) && t.length > JT && i.push(t.slice(e.length));
+		t.startsWith(e) && t.length > QT && i.push(t.slice(e.length));
 	}
 	return i.slice(1);
 }
-function QT(e) {
+function nE(e) {
 	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
-	return n === t ? [] : [LT(n)];
+	return n === t ? [] : [VT(n)];
 }
-function $T(e, t) {
-	let n = LT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(XT, "");
-	return QT(e).concat(r === n ? [] : r);
+function rE(e, t) {
+	let n = VT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(eE, "");
+	return nE(e).concat(r === n ? [] : r);
 }
 // src/lib/messaging/localquery.ts
-var eE = 3, tE = 7, nE = 4, rE = 7, iE = `(?:(?![${BT}])[\\p{L}\\p{Nd}]\\p{M}*)`, aE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", oE = new RegExp([
-	`([${BT}][${BT}\\p{Variation_Selector}\\u200b]*)`,
+var iE = 3, aE = 7, oE = 4, sE = 7, cE = `(?:(?![${WT}])[\\p{L}\\p{Nd}]\\p{M}*)`, lE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", uE = new RegExp([
+	`([${WT}][${WT}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${iE}+(?:(?:['\\u2019]|${TT})+\\p{M}*${iE}+)*`,
+	`${cE}+(?:(?:['\\u2019]|${kT})+\\p{M}*${cE}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${aE}(?:\\u200d${aE})*`
-].join("|"), "gu"), sE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, cE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, lE = (e) => [e.replace(cE, "$1"), ...Array.from(e.matchAll(cE), (e) => e[2])].join("\n"), uE = RegExp(`(?<=[${BT}])(?:[*\`]|~~)+(?=[${BT}])`, "gu"), dE = (e) => lE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(uE, ""), fE = (e) => LT(e.replaceAll(",", "")), pE = (e) => e.length >= tE && /^\d*[a-f][\da-f]*$/.test(e);
-function mE(e) {
-	return [...e.matchAll(oE)].map(({ 0: e, 1: t, index: n }) => ({
+	`${lE}(?:\\u200d${lE})*`
+].join("|"), "gu"), dE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, fE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, pE = (e) => [e.replace(fE, "$1"), ...Array.from(e.matchAll(fE), (e) => e[2])].join("\n"), mE = RegExp(`(?<=[${WT}])(?:[*\`]|~~)+(?=[${WT}])`, "gu"), hE = (e) => pE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(mE, ""), gE = (e) => VT(e.replaceAll(",", "")), _E = (e) => e.length >= aE && /^\d*[a-f][\da-f]*$/.test(e);
+function vE(e) {
+	return [...e.matchAll(uE)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function hE(e, t) {
+function yE(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > nE) return [];
-		let c = s.map((e) => fE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < rE;
-		return l === c || u ? [] : [l, ...s.length > 1 ? ZT(c.replaceAll("-", "")) : []].map((e) => ({
+		if (n = a + 1, i || s.length > oE) return [];
+		let c = s.map((e) => gE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < sE;
+		return l === c || u ? [] : [l, ...s.length > 1 ? tE(c.replaceAll("-", "")) : []].map((e) => ({
 			written: e,
 			start: s[0].start,
 			end: r,
@@ -15069,56 +15107,56 @@ function hE(e, t) {
 		}));
 	});
 }
-function gE({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : PT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function bE({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : RT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function _E(e) {
+function xE(e) {
 	return e.split("\"").flatMap((e, t) => {
-		let n = [], r = mE(e);
+		let n = [], r = vE(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*",
-				substitutes: $T(a.written, e.slice(a.end))
+				substitutes: rE(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : gE(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : bE(a, s) || n.push([o]);
 		}
-		let i = hE(e, r);
+		let i = yE(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function vE(e, { exact: t, prefix: n }) {
-	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? tE : eE), i = (t) => t.startsWith(e) && (n || r && (pE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+function SE(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? aE : iE), i = (t) => t.startsWith(e) && (n || r && (_E(t) || !/^\d\d/.test(t.slice(e.length - 1))));
 	return (n) => {
-		let r = fE(n);
+		let r = gE(n);
 		if ([
 			r,
-			...ZT(r),
-			...QT(n)
+			...tE(r),
+			...nE(n)
 		].some((t) => t === e || i(t))) return !0;
-		if (!r.includes(e) || pE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
-		let a = n.split(sE).map(fE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
+		if (!r.includes(e) || _E(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(dE).map(gE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
 		return a.some((e, n) => !t && o(e) || i(a.slice(n).join("")));
 	};
 }
-function yE(e) {
-	let t = [fE(e.written), ...e.exact ? [] : e.substitutes].map((t) => vE(t, e));
+function CE(e) {
+	let t = [gE(e.written), ...e.exact ? [] : e.substitutes].map((t) => SE(t, e));
 	return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
 }
-function bE({ written: e, exact: t, prefix: n }, r, i) {
-	let a = RT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : zT(a)) + (i && !n ? "$" : ""), "gu");
+function wE({ written: e, exact: t, prefix: n }, r, i) {
+	let a = HT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : UT(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = RT(e.written);
+		let { folded: t, offsets: n } = HT(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function xE(e) {
-	let t = e.map((t, n) => t.isRun ? bE(t, n > 0, n < e.length - 1) : yE(t));
+function TE(e) {
+	let t = e.map((t, n) => t.isRun ? wE(t, n > 0, n < e.length - 1) : CE(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -15129,40 +15167,41 @@ function xE(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function SE({ terms: e, joined: t }, n, r) {
+function EE({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? fE(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(fE(e)));
+	let a = t ?? gE(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(gE(e)));
 }
-var CE = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, wE = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
-function TE(e) {
-	return dE(e).replace(/[“”„]/g, "\"").replace(CE, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+var DE = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, OE = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
+function kE(e) {
+	return hE(e).replace(/[“”„]/g, "\"").replace(DE, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
 }
-function EE(e) {
+var AE = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
+function jE(e) {
 	let t = [[]];
 	for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
 	return t.map((e) => e.join(" "));
 }
-function DE(e) {
-	return e.map((e) => _E(e).map((e) => ({
+function ME(e) {
+	return e.map((e) => xE(e).map((e) => ({
 		...e,
-		findMatches: xE(e.terms)
+		findMatches: TE(e.terms)
 	}))).filter(({ length: e }) => e > 0);
 }
-function OE(e) {
-	let t = TE(e), n = DE(t.filter(wE)), r = DE(EE(t.filter((e) => !wE(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
+function NE(e) {
+	let t = kE(e).filter((e, t, n) => !AE(e, t, n)), n = ME(t.filter(OE)), r = ME(jE(t.filter((e) => !OE(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let t = dE(e), a = mE(t), o = hE(t, a), s = (e) => {
-			let n = e.map((e) => e.findMatches(t, a).concat(SE(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+		let t = hE(e), a = vE(t), o = yE(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat(EE(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
 			return n.every((e) => e.length > 0) ? n.flat() : [];
 		}, c = [...new Set(r.flatMap(s))];
 		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
 // src/lib/messaging/threadloading.ts
-var kE = 20;
-async function AE(e) {
+var PE = 20;
+async function FE(e) {
 	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
 		space: e,
 		message: t
@@ -15170,41 +15209,42 @@ async function AE(e) {
 	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
 	let n = [];
 	for (let { space: e, message: r } of t) {
-		if (n.length === kE) break;
+		if (n.length === PE) break;
 		let t = e.timeline(r.sequence);
 		t.loaded || n.push(t.loadOlder());
 	}
 	await Promise.allSettled(n);
 }
 // src/lib/messaging/search.ts
-var jE = 1024, ME = 50;
-async function NE(e, t, n) {
+var IE = 1024, LE = 50;
+async function RE(e, t, n) {
 	let { text: r, limit: i = 20 } = n;
-	if (new TextEncoder().encode(r).length > jE) throw new l("too_large", `a query has at most ${jE} bytes`);
-	if (!Number.isInteger(i) || i < 1 || i > ME) throw new l("bad_request", `limit must be 1 to ${ME}`);
+	if (new TextEncoder().encode(r).length > IE) throw new l("too_large", `a query has at most ${IE} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > LE) throw new l("bad_request", `limit must be 1 to ${LE}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return FE(t, n, i);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return VE(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await PE(e, t, {
+		if ((await e.list()).includes("search")) return await zE(e, t, {
 			...n,
 			limit: i
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return FE(t, n, i);
+	return VE(t, n, i);
 }
-async function PE(e, t, { text: n, space: r, sender: i, before: a, limit: o, aliases: s }) {
-	let c = await e.call("search", "query", {
+async function zE(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
+	let l = await e.call("search", "query", {
 		text: n,
 		space: r,
 		sender: i,
-		before: a || void 0,
-		limit: o,
-		aliases: s
+		mailFrom: a,
+		before: o || void 0,
+		limit: s,
+		aliases: c
 	});
 	return {
-		hits: (await Promise.all((c.hits ?? []).map(async (e) => {
+		hits: (await Promise.all((l.hits ?? []).map(async (e) => {
 			let n = t.find(({ id: t }) => t === e.space);
 			return n ? (await n.absorb([e.message])).map((t) => ({
 				space: n,
@@ -15212,45 +15252,50 @@ async function PE(e, t, { text: n, space: r, sender: i, before: a, limit: o, ali
 				matches: e.matches ?? []
 			})) : [];
 		}))).flat(),
-		next: c.next ?? "",
-		incomplete: c.incomplete ?? !1,
+		next: l.next ?? "",
+		incomplete: l.incomplete ?? !1,
 		scope: "all",
-		...c.indexing && { indexing: !0 }
+		...l.indexing && { indexing: !0 }
 	};
 }
-async function FE(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = OE(t.text), a = [], o = e.filter(({ id: e }) => !t.space || e === t.space);
-	await AE(o);
-	for (let e of o) for (let n of e.listLoaded()) {
-		let { content: o, sender: s, created: c, webhook: l } = n;
-		if (!o || c.getTime() >= r || t.sender && s !== t.sender) continue;
-		let u = (o.files ?? []).map(({ name: e }) => e), d = Object.entries(t.aliases ?? {}).filter(([, e]) => e.some((e) => o.text.includes(e.replace(/\ufe0f$/, "")))), f = i([
-			o.text,
+function BE({ sender: e, mailFrom: t }) {
+	if (!t) return (t) => !e || t.sender === e;
+	let n = NE(t);
+	return ({ sender: t, webhook: r }) => t === e || r?.mail === !0 && n(r.username ?? "") !== null;
+}
+async function VE(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = NE(t.text), a = BE(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
+	await FE(s);
+	for (let e of s) for (let n of e.listLoaded()) {
+		let { content: s, created: c, webhook: l } = n;
+		if (!s || c.getTime() >= r || !a(n)) continue;
+		let u = (s.files ?? []).map(({ name: e }) => e), d = Object.entries(t.aliases ?? {}).filter(([, e]) => e.some((e) => s.text.includes(e.replace(/\ufe0f$/, "")))), f = i([
+			s.text,
 			...u,
 			l?.name,
 			l?.username,
 			...d.map(([e]) => e)
 		].join("\n")), p = d.flatMap(([, e]) => e.filter((e) => !e.startsWith("<@")).map((e) => e.replace(/\ufe0f$/, "")));
-		f && a.push({
+		f && o.push({
 			space: e,
 			message: n,
 			matches: [...f, ...p]
 		});
 	}
-	a.sort((e, t) => t.message.created.getTime() - e.message.created.getTime() || t.message.sequence - e.message.sequence);
-	let s = a[n - 1]?.message.created, c = s ? a.filter(({ message: e }) => e.created >= s) : a;
+	o.sort((e, t) => t.message.created.getTime() - e.message.created.getTime() || t.message.sequence - e.message.sequence);
+	let c = o[n - 1]?.message.created, l = c ? o.filter(({ message: e }) => e.created >= c) : o;
 	return {
-		hits: c,
-		next: s && c.length < a.length ? s.toJSON() : "",
+		hits: l,
+		next: c && l.length < o.length ? c.toJSON() : "",
 		incomplete: !1,
 		scope: "loaded"
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var IE = 429e5, LE = {
+var HE = 429e5, UE = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, RE = class {
+}, WE = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -15265,7 +15310,7 @@ var IE = 429e5, LE = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = LE[e], s = this.channels.get(o) ?? this.createChannel(o);
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = UE[e], s = this.channels.get(o) ?? this.createChannel(o);
 		this.channels.set(o, s);
 		let c = () => {
 			this.channels.get(o) === s && this.channels.delete(o);
@@ -15274,7 +15319,7 @@ var IE = 429e5, LE = {
 		});
 		try {
 			let o = Date.now() - f;
-			if (o < 0 || o > IE) throw new l("stale_channel");
+			if (o < 0 || o > HE) throw new l("stale_channel");
 			let s = El(), c = {
 				scope: this.scope,
 				resource: u,
@@ -15317,7 +15362,7 @@ var IE = 429e5, LE = {
 			createdAt: Date.now()
 		};
 	}
-}, zE = "/events", BE = 2e4, VE = 2500, HE = 3e4, UE = class {
+}, GE = "/events", KE = 2e4, qE = 2500, JE = 3e4, YE = class {
 	url;
 	transport;
 	listener;
@@ -15332,7 +15377,7 @@ var IE = 429e5, LE = {
 	failedProbes = 0;
 	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + TC + zE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
+		this.url = e.replace(/^http/, "ws") + OC + GE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -15340,7 +15385,7 @@ var IE = 429e5, LE = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, this.lifetime = new AbortController(), Zy(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(BE, () => this.reconnectLater());
+		this.socket = e, this.lifetime = new AbortController(), Zy(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(KE, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -15356,7 +15401,7 @@ var IE = 429e5, LE = {
 	checkConnection() {
 		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
 			this.failedProbes++, this.reconnectLater();
-		}, Math.min(VE * 2 ** this.failedProbes, BE)), this.authenticate(null));
+		}, Math.min(qE * 2 ** this.failedProbes, KE)), this.authenticate(null));
 	}
 	cancelProbe() {
 		clearTimeout(this.probeTimer), this.probeTimer = void 0;
@@ -15365,12 +15410,12 @@ var IE = 429e5, LE = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(JC(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(ZC(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(BE, () => this.reconnectLater()), this.askedAt = Date.now();
-		let n = await this.transport.authorize("GET", zE, e).catch(() => null);
+		this.schedule(KE, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", GE, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -15381,19 +15426,19 @@ var IE = 429e5, LE = {
 		}
 	}
 	handleEvent(e) {
-		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(JC(this.failures++), () => void this.authenticate({
+		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(ZC(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, Date.now() - this.askedAt < VE / 2 && (this.failedProbes = 0), this.schedule(HE, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < qE / 2 && (this.failedProbes = 0), this.schedule(JE, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, WE = 2e3;
-function GE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, XE = 2e3;
+function ZE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -15403,14 +15448,14 @@ function GE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function KE(e, t) {
+function QE(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function qE(e, t) {
+function $E(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -15419,7 +15464,7 @@ function qE(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var JE = class {
+var eD = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -15432,13 +15477,13 @@ var JE = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), WE);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), XE);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => qE(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => $E(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -15449,39 +15494,39 @@ var JE = class {
 	}
 };
 // src/lib/signals.ts
-function YE(e) {
+function tD(e) {
 	if (typeof AbortSignal.any == "function") return AbortSignal.any(e);
 	let t = new AbortController();
 	for (let n of e) n.aborted && t.abort(n.reason), n.addEventListener("abort", () => t.abort(n.reason), { signal: t.signal });
 	return t.signal;
 }
 // src/lib/messaging/chunks.ts
-var XE = 6e5;
-async function ZE({ signal: e, waiting: t }, n) {
+var nD = 6e5;
+async function rD({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(YE([e, AbortSignal.timeout(XE)]));
+		let r = await n(tD([e, AbortSignal.timeout(nD)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!qC(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, JC(r)));
+		if (!XC(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, ZC(r)));
 	}
 	throw new l("cancelled");
 }
-var QE = class {
+var iD = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let i = `${this.path}/${e.id}`, { received: a } = await ZE(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		let i = `${this.path}/${e.id}`, { received: a } = await rD(n, () => this.transport.attempt("PUT", i, { size: e.size }));
 		for (let o = a;; o++) {
-			if (r?.(Math.min(e.size, o * Ow)), o >= jw(e.size)) return;
-			let a = await t.slice(o * Ow, (o + 1) * Ow).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, o * jw)), o >= Pw(e.size)) return;
+			let a = await t.slice(o * jw, (o + 1) * jw).arrayBuffer().catch((e) => {
 				throw new l("file_unreadable", String(e));
-			}), s = await Hw(e, o, a);
-			await ZE(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+			}), s = await Gw(e, o, a);
+			await rD(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
 				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -15489,27 +15534,27 @@ var QE = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await ZE(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await rD(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new l("network", String(e));
 		}));
-		return Uw(e, t, new Uint8Array(r));
+		return Kw(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, $E = "image/jpeg", eD = 640, tD = .8, nD = 50 << 20;
-async function rD(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > nD) return null;
+}, aD = "image/jpeg", oD = 640, sD = .8, cD = 50 << 20;
+async function lD(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > cD) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, eD / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, oD / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: $E,
-				quality: tD
+				type: aD,
+				quality: sD
 			})
 		};
 	} catch {
@@ -15518,7 +15563,7 @@ async function rD(e) {
 		t?.close();
 	}
 }
-function iD(e) {
+function uD(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -15537,7 +15582,7 @@ function iD(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var aD = 3, oD = 20, sD = class extends EventTarget {
+var dD = 3, fD = 20, pD = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -15550,25 +15595,25 @@ var aD = 3, oD = 20, sD = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await Zw(await crypto.subtle.importKey("raw", w(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, aD);) {
+		let n = await eT(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, dD);) {
 			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!i) return [];
-			let a = await rT(n, {
+			let a = await oT(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, i), o = w(typeof a?.image == "string" ? a.image : ""), s = iD(o);
+			}, i), o = C(typeof a?.image == "string" ? a.image : ""), s = uD(o);
 			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([o], { type: $E })), t = Number(a?.pages);
+			r.push(new Blob([o], { type: aD })), t = Number(a?.pages);
 		}
 		let [i] = this.cache.set(e.id, r).keys();
-		return i && this.cache.size > oD && this.cache.delete(i), r;
+		return i && this.cache.size > fD && this.cache.delete(i), r;
 	}
-}, cD = class {
+}, mD = class {
 	name;
 	size;
 	host;
@@ -15583,7 +15628,7 @@ var aD = 3, oD = 20, sD = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Pw(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = Lw(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -15623,10 +15668,10 @@ var aD = 3, oD = 20, sD = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Dw) throw new l("file_too_large", `a file has at most ${Dw} bytes`);
-		let r = await this.storeFile(e), i = await rD(this.source);
+		if (this.size > Aw) throw new l("file_too_large", `a file has at most ${Aw} bytes`);
+		let r = await this.storeFile(e), i = await lD(this.source);
 		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Mw(i.image.size),
+			...Fw(i.image.size),
 			width: i.width,
 			height: i.height
 		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
@@ -15644,19 +15689,19 @@ var aD = 3, oD = 20, sD = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Mw(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = Fw(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, lD = "sotto.upload ", uD = 1728e5, dD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, hD = "sotto.upload ", gD = 1728e5, _D = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function fD() {
+function vD() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(lD) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(hD) && localStorage.removeItem(e);
 	} catch {}
 }
-var pD = class {
+var yD = class {
 	backend;
 	writer;
 	resource;
@@ -15667,15 +15712,15 @@ var pD = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(lD))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(hD))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < uD)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < gD)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === dD(e) ? Lw(i) : null;
+					}, a.sealed), o = i?.source === _D(e) ? Bw(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -15689,9 +15734,9 @@ var pD = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: dD(t)
+					source: _D(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(lD + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(hD + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -15702,29 +15747,29 @@ var pD = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(lD + e);
+			localStorage.removeItem(hD + e);
 		} catch {}
 	}
-}, mD = 50, hD = 3e5, gD = class {
+}, bD = 50, xD = 3e5, SD = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new sD(t, r.id), this.host = {
+		this.documents = new pD(t, r.id), this.host = {
 			changed: n,
-			chunks: new QE(t, r.id),
-			log: new pD(e, i, jC(r)),
+			chunks: new iD(t, r.id),
+			log: new yD(e, i, PC(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new cD(this.host, e);
+		return new mD(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === jw(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Pw(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -15732,9 +15777,9 @@ var pD = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(hD) }), r = iD(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(xD) }), r = uD(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-		let i = new Blob([n], { type: $E });
+		let i = new Blob([n], { type: aD });
 		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
@@ -15748,20 +15793,29 @@ var pD = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > mD && this.previews.delete(n);
+		n && this.previews.size > bD && this.previews.delete(n);
 	}
-}, _D = 64, vD = 1e6, yD = 6e4, bD = 16, xD = ({ kind: e }) => e === "joined" || e === "left", SD = class e {
+}, CD = 64, wD = 1e6, TD = 6e4, ED = 16, DD = ({ kind: e }) => e === "joined" || e === "left", OD = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
 	suspensions = /* @__PURE__ */ new Map();
-	count = 0;
+	subjects = [];
 	restoreDate;
 	constructor(e, t) {
 		this.kms = e, this.resource = t;
 	}
+	get count() {
+		return this.subjects.length;
+	}
+	get suspended() {
+		return [...this.suspensions.keys()];
+	}
+	listChanged(e) {
+		return [...new Set(this.subjects.slice(e))];
+	}
 	discardCopy() {
-		this.count = 0, this.byAccount.clear(), this.suspensions.clear();
+		this.subjects.length = 0, this.byAccount.clear(), this.suspensions.clear();
 	}
 	noteRestore(e) {
 		e !== this.restoreDate && this.discardCopy(), this.restoreDate = e;
@@ -15775,9 +15829,9 @@ var pD = class {
 			if (!(t > this.count)) {
 				for (let e of n.slice(this.count - t)) {
 					let t = this.byAccount.get(e.authId) ?? [];
-					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
+					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.subjects.push(e.authId);
 				}
-				e = n.length === _D && t < vD;
+				e = n.length === CD && t < wD;
 			}
 		}
 	}
@@ -15792,7 +15846,7 @@ var pD = class {
 			let i = t[r - e];
 			i && !i.suspendedUri && this.suspensions.get(n) === r && this.suspensions.delete(n);
 		}
-		return [...this.suspensions.keys()];
+		return this.suspended;
 	}
 	isLeaver(e) {
 		let t = this.byAccount.get(e)?.at(-1);
@@ -15802,11 +15856,11 @@ var pD = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(xD);
+		let n = e.filter(DD);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!xD(e)) return e;
+			if (!DD(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -15817,8 +15871,8 @@ var pD = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += bD) {
-			let r = e.slice(n, n + bD), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += ED) {
+			let r = e.slice(n, n + ED), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -15834,16 +15888,16 @@ var pD = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= yD);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= TD);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, CD = {
+}, kD = {
 	added: [],
 	removed: []
-}, wD = 2592e6, TD = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < wD;
-async function ED(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = TD(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return CD;
+}, AD = 2592e6, jD = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < AD;
+async function MD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = jD(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return kD;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -15853,11 +15907,38 @@ async function ED(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 		removed: c.filter((e) => u(e) || !d(e))
 	};
 }
+var ND = 4;
+async function PD(e) {
+	let t = e.map(({ account: e, moderator: t }) => `${e} ${t ? "moderator" : "participant"}\n`).sort(), n = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(t.join(""))), 0, 16);
+	return Array.from(n, (e) => e.toString(16).padStart(2, "0")).join("");
+}
+async function FD(e, t, n) {
+	if (t.length > 200) return null;
+	let { authorizations: r, memberDigest: i } = await n.queryResource(t.length > 0 ? { authIds: t } : {});
+	if (!i) return null;
+	let a = r.filter(({ suspended: e }) => !e).sort((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)), o = [...e.filter(({ account: e }) => !t.includes(e)), ...a.map((e) => ({
+		account: n.accountOf(e),
+		moderator: e.role === "moderator",
+		addedBy: e.addedBy ?? ""
+	}))];
+	if (await PD(o) === i) return {
+		members: o,
+		digest: i
+	};
+	let s = await n.queryResource({ count: Math.min(200, o.filter(({ moderator: e }) => e).length + ND) }), c = new Set(s.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
+	return o = o.map((e) => ({
+		...e,
+		moderator: c.has(e.account)
+	})), await PD(o) === i ? {
+		members: o,
+		digest: i
+	} : null;
+}
 // src/lib/messaging/access.ts
-function DD({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function ID({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var OD = class {
+var LD = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -15878,7 +15959,7 @@ var OD = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: DD(r, e)
+				authorizations: ID(r, e)
 			};
 		}));
 	}
@@ -15898,11 +15979,11 @@ var OD = class {
 		}
 		return n;
 	}
-}, kD = 1e4;
-function AD({ authId: e }, t) {
+}, RD = 1e4;
+function zD({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var jD = class {
+var BD = class {
 	access;
 	services;
 	space;
@@ -15910,7 +15991,7 @@ var jD = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new OD(e, jC(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new LD(e, PC(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -15918,7 +15999,7 @@ var jD = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: jC(this.space),
+				resource: PC(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -15930,28 +16011,28 @@ var jD = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await Ew(this.services.backend, jC(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await kw(this.services.backend, PC(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < kD) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < RD) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(AC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = !t.peer && a > 1e3, s = () => o ? this.access.queryResource() : this.access.fetchResource(), c = await s(), u = t.domain === AC(r.account);
-		!t.peer && u && (o ? c.memberCount ?? Infinity : c.authorizations.length) > a && (await this.repairMembers(), c = await s());
-		let { authorizations: d, currentKeyUri: f = "" } = c;
-		if (t.peer && d.some((e) => ![t.peer, r.account].includes(AD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
-		if (c.services?.includes("xmpp") && !QC(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && ![t.peer, r.account].map(NC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === NC(r.account);
+		!t.peer && c && (s.memberCount ?? (await this.access.fetchResource()).authorizations.length) > a && (await this.repairMembers(), s = await o());
+		let { authorizations: u, currentKeyUri: d = "" } = s;
+		if (t.peer && u.some((e) => ![t.peer, r.account].includes(zD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
+		if (s.services?.includes("xmpp") && !tw(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
-			uri: f,
+			uri: d,
 			epoch: i,
 			fetchedAt: e
 		}, this.current;
 	}
-}, MD = 200, ND = class {
+}, VD = 200, HD = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -15971,23 +16052,23 @@ var jD = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += MD) {
+		for (let n = 0;; n += VD) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: MD
+				count: VD
 			}));
 			for (let n of r) {
-				let r = AD(n, this.space);
-				if (e || AC(r) !== this.domain) t.push(r);
+				let r = zD(n, this.space);
+				if (e || NC(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < MD) return t;
+			if (r.length < VD) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: AD(e, this.space),
+			account: zD(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -15995,23 +16076,27 @@ var jD = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, PD = 200, FD = class {
+}, UD = 50, WD = 1e3, GD = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = CD;
+	disputes = kD;
 	services;
 	space;
 	writer;
 	path;
 	positions = /* @__PURE__ */ new Map();
 	listed = null;
+	version = {
+		changes: 0,
+		readSum: 0
+	};
 	absent = [];
 	requests = 0;
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new ND(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new SD(e.backend.kms, jC(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new HD(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new OD(e.backend.kms, PC(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -16033,23 +16118,23 @@ var jD = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = AC(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => AC(t) !== e) ?? !1;
+		let e = NC(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => NC(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: AD(e, this.space),
+			account: zD(e, this.space),
 			role: e.role
 		}));
-		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
+		this.adoptPositions(t);
 		let s = o.map(({ account: e, role: t }) => ({
 			account: e,
 			moderator: t === "moderator",
 			addedBy: this.changes.findAdder(e)
 		}));
-		return e !== this.requests && this.listed || (this.listed = s, this.absent = a.filter((e) => !s.some((t) => t.account === e))), this.services.changed(), !this.isGuest && !this.space.peer && await this.repair({
+		return e !== this.requests && this.listed || this.adoptList(s, a, this.changes.count), this.services.changed(), !this.isGuest && !this.space.peer && await this.repair({
 			...t,
 			departed: n
 		}, o, r), s.map((e) => ({
@@ -16059,23 +16144,23 @@ var jD = class {
 	}
 	async selectUnlisted(e) {
 		let t = /* @__PURE__ */ new Set();
-		for (let n = 0; n < e.length; n += PD) {
-			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + PD) });
-			for (let e of r) t.add(AD(e, this.space));
+		for (let n = 0; n < e.length; n += 200) {
+			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + 200) });
+			for (let e of r) t.add(zD(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
-	async load() {
-		if (!this.isPaged) return void await this.list();
-		let { memberCount: e, group: t, recovery: n } = await this.pages.refresh(), { role: r, members: i } = this.readState(), a = n?.restoreDate ?? "";
+	async load(e = !0) {
+		if (!this.isPaged) return void (await this.update(e) || await this.list());
+		let { memberCount: t, group: n, recovery: r } = await this.pages.refresh(), { role: i, members: a } = this.readState(), o = r?.restoreDate ?? "";
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
-		if (r !== "moderator" || this.isGuest || this.checkedRestore === a) return;
-		let o = await this.fetchSummary();
-		(((e ?? i) !== i || o.group !== t?.id || o.departed) && !this.listed || n && TD(n)) && await this.list(), this.checkedRestore = a;
+		if (i !== "moderator" || this.isGuest || this.checkedRestore === o) return;
+		let s = await this.fetchSummary();
+		(((t ?? a) !== a || s.group !== n?.id || s.departed) && !this.listed || r && jD(r)) && await this.list(), this.checkedRestore = o;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => AC(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => NC(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -16100,14 +16185,33 @@ var jD = class {
 	noteRead(e, t) {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
+	async update(e, t = !0) {
+		let { listed: n, version: { changes: r }, writer: { access: i } } = this;
+		if (!n || this.isLarge || this.disputes.added.length + this.disputes.removed.length > 0) return !1;
+		let [a, o] = [++this.requests, i.recovery?.restoreDate], s = await this.fetchSummary();
+		if (!s.digest || s.departed) return !1;
+		await this.changes.refresh();
+		let { count: c, suspended: l } = this.changes, u = await FD(n, this.changes.listChanged(r), {
+			queryResource: (e) => Q(() => i.queryResource(e)),
+			accountOf: (e) => zD(e, this.space)
+		});
+		return a === this.requests ? i.recovery?.restoreDate !== o || (s.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (u && this.adoptList(u.members, this.space.peer ? [] : l, c), this.services.changed(), !u || u.digest !== s.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, WD)), this.update(e, !1)) : !1 : ((s.readSum ?? 0) !== this.version.readSum && (e || n.length <= UD) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
+	}
+	adoptList(e, t, n) {
+		[this.listed, this.version.changes] = [e, n], this.absent = t.filter((t) => !e.some((e) => e.account === t));
+	}
+	adoptPositions({ members: e }) {
+		for (let { account: t, read: n = 0 } of e) this.noteRead(t, n);
+		this.version.readSum = e.reduce((e, { read: t = 0 }) => e + t, 0);
+	}
 	get isGuest() {
-		return this.space.domain !== AC(this.services.backend.account);
+		return this.space.domain !== NC(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new l("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => AC(e) === this.space.domain;
+		let t = (e) => NC(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -16123,7 +16227,7 @@ var jD = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await Ew(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await kw(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -16131,7 +16235,7 @@ var jD = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await ED(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await MD(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -16140,16 +16244,16 @@ var jD = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : CD;
+		}).catch(() => null) : kD;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, OC)
+			remove: f.slice(0, jC)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, OC)
+			add: p.slice(0, jC)
 		});
 	}
 	submitRepair(e) {
@@ -16157,19 +16261,19 @@ var jD = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		for (let n = 0; n < t.length; n += PD) await this.authorizeBatch(e, t.slice(n, n + PD));
+		for (let n = 0; n < t.length; n += 200) await this.authorizeBatch(e, t.slice(n, n + 200));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => AD(e, this.space))), a = t.length - i.size;
-		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${DC} members`);
-		await Q(() => this.services.backend.kms.authorize(jC(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => zD(e, this.space))), a = t.length - i.size;
+		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${AC} members`);
+		await Q(() => this.services.backend.kms.authorize(PC(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!qC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
+			if (!XC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -16184,19 +16288,19 @@ var jD = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: PD }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !qx(e.account) && AC(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: 200 }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !qx(e.account) && NC(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function ID(e, t) {
+function KD(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function LD({ unread: e, read: t, sequence: n, mentioned: r }) {
+function qD({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -16210,7 +16314,7 @@ function LD({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function RD(e, t, n) {
+function JD(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -16218,8 +16322,8 @@ function RD(e, t, n) {
 		version: i.version
 	};
 }
-function zD(e, t, n) {
-	let r = LD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function YD(e, t, n) {
+	let r = qD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -16251,10 +16355,10 @@ function zD(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var BD = 300, VD = 3e4, HD = 2e3, UD = ({ sequence: e, updated: t }) => ({
+var XD = 300, ZD = 3e4, QD = 2e3, $D = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), WD = class {
+}), eO = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -16272,10 +16376,10 @@ var BD = 300, VD = 3e4, HD = 2e3, UD = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = UD(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = $D(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= zD(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= YD(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -16309,7 +16413,7 @@ var BD = 300, VD = 3e4, HD = 2e3, UD = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, ID(this.marks.get(e), {
+		this.marks.set(e, KD(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -16331,13 +16435,13 @@ var BD = 300, VD = 3e4, HD = 2e3, UD = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < HD), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < QD), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), qC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), VD));
-			}), await new Promise((e) => setTimeout(e, BD)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), XC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), ZD));
+			}), await new Promise((e) => setTimeout(e, XD)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c }) {
@@ -16346,7 +16450,7 @@ var BD = 300, VD = 3e4, HD = 2e3, UD = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(c)
 		}), a === l && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === l)) return;
-		let u = i === "text" && MC(o ?? [], l);
+		let u = i === "text" && FC(o ?? [], l);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -16355,10 +16459,10 @@ var BD = 300, VD = 3e4, HD = 2e3, UD = ({ sequence: e, updated: t }) => ({
 		}), u && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = UD(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(LD(e)) !== JSON.stringify(LD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = $D(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(qD(e)) !== JSON.stringify(qD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = UD(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = $D(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	joinThread(e, t) {
 		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
@@ -16372,7 +16476,7 @@ var BD = 300, VD = 3e4, HD = 2e3, UD = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : RD(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : JD(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -16412,7 +16516,7 @@ var BD = 300, VD = 3e4, HD = 2e3, UD = ({ sequence: e, updated: t }) => ({
 			this.isPerThread,
 			this.joinedThreads.size
 		]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = UD(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = $D(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
 		this.computed = null, t && t === JSON.stringify([
@@ -16426,7 +16530,7 @@ var BD = 300, VD = 3e4, HD = 2e3, UD = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function GD(e, t) {
+function tO(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -16434,7 +16538,7 @@ function GD(e, t) {
 	}
 	return n;
 }
-var KD = class {
+var nO = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -16461,20 +16565,20 @@ var KD = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[GD(this.known, e)];
+		let t = this.known[tO(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(GD(this.known, e), GD(this.known, t + 1));
+		return this.known.slice(tO(this.known, e), tO(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(GD(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(tO(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, GD(this.known, e + 1));
+		let t = this.known.splice(0, tO(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -16486,7 +16590,7 @@ var KD = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, qD = class {
+}, rO = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -16510,10 +16614,10 @@ var KD = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = jC(t), this.path = `/spaces/${t.id}`, this.reads = new WD(e, t), this.offline = new JE(t.id, e.backend.cache), this.writer = new jD(e, t, () => this.members.settleDepartures()), this.members = new FD(e, t, this.writer, () => this.state), this.files = new gD(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = PC(t), this.path = `/spaces/${t.id}`, this.reads = new eO(e, t), this.offline = new eD(t.id, e.backend.cache), this.writer = new BD(e, t, () => this.members.settleDepartures()), this.members = new GD(e, t, this.writer, () => this.state), this.files = new SD(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === AC(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === NC(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -16536,14 +16640,14 @@ var KD = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new KD((t) => this.history({
+		let t = this.timelines.get(e) ?? new nO((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => GE(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => ZE(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -16554,14 +16658,14 @@ var KD = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => KE(t, e))).messages[0];
+		}), (t) => QE(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		gT(n);
+		yT(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -16583,7 +16687,7 @@ var KD = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(_T(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(bT(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -16613,6 +16717,9 @@ var KD = class {
 	get favorite() {
 		return this.state.favorite === !0;
 	}
+	get hidden() {
+		return this.state.sequence < (this.state.hiddenUntil ?? 0);
+	}
 	get retention() {
 		return this.state.retention;
 	}
@@ -16621,6 +16728,9 @@ var KD = class {
 	}
 	setFavorite(e) {
 		return this.services.transport.call(e ? "PUT" : "DELETE", `${this.path}/settings/favorite`);
+	}
+	setHidden(e) {
+		return this.services.transport.call(e ? "PUT" : "DELETE", `${this.path}/settings/hidden`);
 	}
 	setPinned(e, t) {
 		return this.services.transport.call(t ? "PUT" : "DELETE", `${this.path}/messages/${e}/pin`);
@@ -16639,7 +16749,7 @@ var KD = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Nw(n.files)
+			files: Iw(n.files)
 		}))());
 	}
 	async update(e) {
@@ -16714,14 +16824,14 @@ var KD = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => vT(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => xT(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let i = r.map((e) => n && e.content?.quote ? {
 			...e,
-			content: sT(e.content, this.id)
+			content: uT(e.content, this.id)
 		} : e);
 		return this.members.changes.attributeNotices(i, this.members.isLarge);
 	}
@@ -16733,7 +16843,7 @@ var KD = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && MC(i, t) && (this.state = {
+			}), r === "text" && FC(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -16774,7 +16884,7 @@ var KD = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, JD = 6e4, YD = class {
+}, iO = 6e4, aO = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -16815,12 +16925,12 @@ var KD = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(JD, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(iO, ...e))), this.services.changed();
 	}
-}, XD = (e) => e.map((e) => ({
+}, oO = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), ZD = class e {
+})), sO = class e {
 	account;
 	directory;
 	outbox;
@@ -16849,15 +16959,15 @@ var KD = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new YC(e),
+			transport: new QC(e),
 			changed: t
-		}, this.channel = new RE(this.services), this.statuses = new YD(this.services), this.push = new CT(this.services.transport), this.directory = new ow(this.services), this.outbox = new ST(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new UE(e.origin, this.services.transport, {
+		}, this.channel = new WE(this.services), this.statuses = new aO(this.services), this.push = new DT(this.services.transport), this.directory = new lw(this.services), this.outbox = new ET(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new YE(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new IC(this.socket, t);
+		}), this.activity = new zC(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -16891,13 +17001,13 @@ var KD = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${DC} members`);
-		let r = t.slice(0, OC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
+		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${AC} members`);
+		let r = t.slice(0, jC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => Ew(this.services.backend, o, "group"));
+		n && r.length === 1 && await Q(() => kw(this.services.backend, o, "group"));
 		let c = await Q(() => a.seal({
 			purpose: "title",
 			resource: o,
@@ -16908,7 +17018,7 @@ var KD = class {
 			kind: "group",
 			moderated: n,
 			title: c,
-			members: XD(r)
+			members: oO(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -16920,14 +17030,14 @@ var KD = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => Ew(this.services.backend, n, "direct")), this.register({
+		return await Q(() => kw(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: XD([e])
+			members: oO([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		gT(n);
+		yT(n);
 		let r = El();
 		return await this.outbox.add({
 			id: r,
@@ -16938,10 +17048,10 @@ var KD = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return NE(this.channel, this.spaces, e);
+		return RE(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new ww(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new Dw(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -16985,8 +17095,8 @@ var KD = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!kC(e.id)) throw new l("sealed", "malformed space ID");
-		let n = new qD(this.services, e), r = new Tw(n, this.isListed ? {
+		if (!MC(e.id)) throw new l("sealed", "malformed space ID");
+		let n = new rO(this.services, e), r = new Ow(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -17019,7 +17129,7 @@ var KD = class {
 		this.isListed = !0, this.scheduleChange(), await Promise.all(n);
 	}
 	async refreshSpace(e, t) {
-		await e.refresh(t), (e.space.members.isListed || e.space.access.isRefused) && !t?.unreachable && await e.space.members.load();
+		await e.refresh(t), (e.space.members.isListed || e.space.access.isRefused) && !t?.unreachable && await e.space.members.load(!1);
 	}
 	resync() {
 		clearTimeout(this.resyncTimer), this.resyncTimer = void 0, this.scheduleChange(), Promise.all([this.listSpaces(), this.outbox.flush()]).then(() => {
@@ -17027,7 +17137,7 @@ var KD = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), JC(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), ZC(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -17050,7 +17160,7 @@ var KD = class {
 			}
 		}
 	}
-}, QD = 4096, $D = class {
+}, cO = 4096, lO = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -17061,7 +17171,7 @@ var KD = class {
 		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await tT(n, e, t)
+			data: await iT(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -17069,7 +17179,7 @@ var KD = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && fT(await rT(r.key, n, t.data), r.origin);
+		return r && hT(await oT(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -17077,20 +17187,20 @@ var KD = class {
 		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
 		this.caches.set(a, o);
 		let s = o.get(r + t);
-		s || (o.size >= QD && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		s || (o.size >= cO && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await Zw(r ? await Qw(t) : t)
+			key: await eT(r ? await tT(t) : t)
 		})), o.set(r + t, s));
 		try {
 			let t = await s;
-			return t.resource === n && dT(e, t.origin) ? t : null;
+			return t.resource === n && mT(e, t.origin) ? t : null;
 		} catch (e) {
 			if (o.delete(r + t), ["forbidden", "bad_request"].includes(u(e).code)) return null;
 			throw e;
 		}
 	}
-}, eO = class {
+}, uO = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -17149,22 +17259,22 @@ var KD = class {
 			}), n;
 		});
 	}
-}, tO = 3e3, nO = /* @__PURE__ */ new Map();
-async function rO(e, t, n) {
-	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await pe(r);
-	t && await sO(o, a, t);
+}, dO = 3e3, fO = /* @__PURE__ */ new Map();
+async function pO(e, t, n) {
+	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await me(r);
+	t && await _O(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: KS,
+		state: YS,
 		device: "",
 		client: null
-	}, l = new vC({
+	}, l = new xC({
 		origin: e,
 		vault: o,
 		deviceName: te(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => fD(),
+		eraseSiteData: async () => vD(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -17177,43 +17287,43 @@ async function rO(e, t, n) {
 		session: c
 	};
 }
-async function iO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await rO(o, i, a);
+async function mO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await pO(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new wC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(hS(e));
+		await (n ? new DC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(vS(e));
 	}
-	await aO(s, r), u.device = u.state.device;
-	let d = await cO(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), XS(() => void s.active()), d;
+	await hO(s, r), u.device = u.state.device;
+	let d = await vO(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), $S(() => void s.active()), d;
 }
-async function aO(e, t) {
-	let n = new CC(e.confirmationHost);
+async function hO(e, t) {
+	let n = new EC(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, tO));
+			await new Promise((e) => setTimeout(e, dO));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function oO({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = nO.get(n) ?? new CC((await rO(n)).agent.confirmationHost);
-	nO.set(n, r), await r.confirm(t);
+async function gO({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = fO.get(n) ?? new EC((await pO(n)).agent.confirmationHost);
+	fO.set(n, r), await r.confirm(t);
 }
-async function sO(e, t, n) {
-	let r = await e.get("trust") ?? await rS(t);
+async function _O(e, t, n) {
+	let r = await e.get("trust") ?? await oS(t);
 	if (!r) throw new l("no_accounts");
-	await e.put("trust", await nS(r, n));
+	await e.put("trust", await aS(r, n));
 }
-async function cO(e, t, n, r) {
-	return ZD.start({
+async function vO(e, t, n, r) {
+	return sO.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new $D(() => t.keys()),
-		outbox: new eO(n, r),
+		keyring: new lO(() => t.keys()),
+		outbox: new uO(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -17226,42 +17336,42 @@ async function cO(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function lO() {
+function yO() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function uO({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return dO(e, r, async (e) => e.signInWithKey(t, await Dl(n)));
+async function bO({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return xO(e, r, async (e) => e.signInWithKey(t, await Dl(n)));
 }
-async function dO(e, t, n) {
-	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ve();
-	t && await sO(a, i, t);
-	let o = null, s = new vC({
+async function xO(e, t, n) {
+	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ye();
+	t && await _O(a, i, t);
+	let o = null, s = new xC({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: lO(),
+		alone: yO(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(hS(e)), o = await cO(r, s, a, lO());
+		await s.start(), await n(s).catch(vS(e)), o = await vO(r, s, a, yO());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function fO({ server: e, assertion: t, identityFingerprint: n }) {
-	return dO(e, n, async (e) => {
+function SO({ server: e, assertion: t, identityFingerprint: n }) {
+	return xO(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { l as Failure, HS as Meeting, c as SottoRoom, oO as confirmSignIn, uO as connectBot, iO as connectMessaging, fO as connectSignedUser, qx as isBot, VS as join, qT as locateMatches, GS as resetLinks };
+export { l as Failure, GS as Meeting, c as SottoRoom, gO as confirmSignIn, bO as connectBot, mO as connectMessaging, SO as connectSignedUser, qx as isBot, WS as join, ZT as locateMatches, JS as resetLinks };

@@ -96,6 +96,13 @@ export type Events = {
      */
     keyHolder: KeyHolder;
     /**
+     * The recording has ended: by a host (`stopped`), for lack of space (`full`), with an error (`failed`), or while
+     * the connection was lost (`interrupted`). It never resumes: tell the host, or start another with a new key.
+     */
+    recordingEnded: {
+        readonly reason: 'stopped' | 'full' | 'failed' | 'interrupted';
+    };
+    /**
      * With `askConsent`: the reasons for which nothing is sent have changed. Ask the user and pass
      * them to `agree`. The list is empty when sending resumes.
      */

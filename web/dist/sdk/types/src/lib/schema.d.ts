@@ -66,6 +66,9 @@ export interface Identity {
     "Apps": {
         readonly "apps": readonly (Identity["App"])[];
     };
+    "AuditCount": {
+        readonly "records": number;
+    };
     "Bootstrap": {
         readonly "domain": string;
         readonly "kms"?: Identity["KeyService"];
@@ -1211,9 +1214,11 @@ export interface Messaging {
     };
     "Members": {
         readonly "departed"?: readonly (string)[] | null;
+        readonly "digest"?: string;
         readonly "epoch": number;
         readonly "group"?: string;
         readonly "members": readonly (Messaging["Member"])[];
+        readonly "readSum"?: number;
         readonly "readers"?: number;
     };
     "Message": {
@@ -1367,6 +1372,7 @@ export interface Messaging {
         readonly "expired": number;
         readonly "external": boolean;
         readonly "favorite"?: boolean;
+        readonly "hiddenUntil"?: number;
         readonly "id": string;
         readonly "joinedSequence": number;
         readonly "joinedVersion": number;

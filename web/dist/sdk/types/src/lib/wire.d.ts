@@ -764,6 +764,8 @@ export interface JoinOK {
     recording: RecordingState;
     /** Whether recording is enabled on this server. */
     canRecord: boolean;
+    /** Whether the server's storage for recordings is nearly full. */
+    recordingSpaceLow?: boolean;
     /** Rejoin token, for a new join after the session has ended. Keep it secret. Removal by a host revokes it. */
     pass: string;
     /** The room's admission policy. */

@@ -32,7 +32,9 @@ export declare class Identity {
     private readonly asking;
     private nonce;
     constructor(known: Known, origin: string, connect?: Way['connect']);
+    /** Repeats a request that found the queue of password hashes full, as when a whole office signs in. */
     request<T>(method: string, path: string, request?: Request): Promise<T>;
+    private attemptRequest;
     close(): void;
     disableKeepAlive(): void;
     private send;

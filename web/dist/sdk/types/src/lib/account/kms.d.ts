@@ -68,6 +68,7 @@ export interface Resource {
     group?: FollowedGroup;
     memberCount?: number;
     foreignCount?: number;
+    memberDigest?: string;
     currentKeyUri?: string;
     keyUris: readonly string[];
     authorizations: readonly Authorization[];

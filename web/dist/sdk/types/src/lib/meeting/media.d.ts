@@ -48,6 +48,8 @@ export declare class LocalMedia {
     private readonly effects;
     /** How often all was given back: what was asked for before that comes too late. */
     closings: number;
+    /** The next `openScreen` takes this track instead of asking for a screen. */
+    nextScreen: MediaStreamTrack | null;
     /** Called when `isInterrupted` changes. */
     onInterruption?: (source: Input) => void;
     /** Called when an interrupted source should be opened again. */

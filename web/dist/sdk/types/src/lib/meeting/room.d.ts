@@ -17,7 +17,8 @@ export interface RoomHooks {
     mutedByHost(source: OwnSource): void;
     wrote(name: string, text: string): void;
     back(): void;
-    recordingOver(ended: RecordingEnd | '', starterRemoved: boolean): void;
+    /** `interrupted`: it was found stopped after a rejoin, as after a restart of the server. */
+    recordingOver(ended: RecordingEnd | 'interrupted' | '', starterRemoved: boolean): void;
     raised(name: string): void;
     role(role: Role): void;
     linksReset?(): void;

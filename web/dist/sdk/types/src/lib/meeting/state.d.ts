@@ -95,6 +95,7 @@ export interface State {
     unrecorded: readonly UnrecordedTrack[];
     application: ApplicationClaims | null;
     canRecord: boolean;
+    recordingSpaceLow: boolean;
     guard: Guard | null;
     door: Door;
     knocks: readonly Knocker[];

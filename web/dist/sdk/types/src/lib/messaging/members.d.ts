@@ -17,6 +17,8 @@ export declare class Members {
     private readonly path;
     private readonly positions;
     private listed;
+    /** The count of `changes` that `listed` includes, and the sum of the read positions that were fetched. */
+    private readonly version;
     private absent;
     private requests;
     private readonly readState;
@@ -38,6 +40,9 @@ export declare class Members {
      * another organization can only leave, and the next member who lists or writes removes it at the KMS.
      */
     remove(account: string): Promise<void>;
+    private update;
+    private adoptList;
+    private adoptPositions;
     private get isGuest();
     private checkHost;
     private confirmDepartures;

@@ -3,7 +3,7 @@ import type { ServiceChannel } from './servicechannel.js';
 import type { Space } from './space.js';
 /** Selects the messages that have all words and quoted phrases of `text`. */
 export interface SearchQuery {
-    /** At most 1024 bytes and 32 words. `OR` separates alternatives, and `-word` excludes messages. */
+    /** At most 1024 bytes and 32 words. `AND` is implied, `OR` separates alternatives, and `-word` excludes messages. */
     readonly text: string;
     /** The ID of a space. By default, all spaces that the account belongs to now. */
     readonly space?: string;

@@ -1,0 +1,21 @@
+var e=new Map(`髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮
+檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊
+藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医
+壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊
+懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠
+擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃
+缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑
+參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒
+敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図
+粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘
+搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断
+彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読
+屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁
+瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両
+獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦
+產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱
+ぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'
+œoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг
+ٱا ىي یي کك ةه ەه ہه
+ךכ םמ ןנ ףפ ץצ
+ँं ൺണ് ൻന് ർര് ൽല് ൾള്`.split(/\s/).map(([e,...t])=>[e,t.join(``)])),t=`(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]`,n=/(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;function r(e){let t=e.charCodeAt(0),n=(e,n)=>t>=e&&t<=n;return n(2304,3327)?t%128==60||n(2385,2388):t<2304?!n(1920,1983)&&/\p{Mn}/u.test(e):n(4957,4959)||n(6832,6911)||n(7616,7679)}function i(e){let t=0;for(;/\p{Nd}/u.test(String.fromCodePoint(e-t-1));)t++;return String(t%10)}var a=96,o=4,s=`(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)`,c=RegExp(`(\\p{Script=Han})(${s}?)`,`gu`),l=`و ف لل ب ك ل ال ו כש ש ב כ ל מ ה`.split(` `),u=`에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에`.split(` `),d=RegExp(`(?<=..)(?:${u.join(`|`)})$`,`u`);function f(t){if(n.test(t)||r(t))return``;if(/\p{Nd}/u.test(t))return i(t.codePointAt(0));let o=/[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(t)?[...t.normalize(`NFD`)][0]:t;return/[ァ-ヶ]/.test(o)&&(o=String.fromCharCode(o.charCodeAt(0)-a)),e.get(o)??o.replace(`ß`,`ss`)}var p=e=>e.toLowerCase().replace(/\P{ASCII}/gu,f);function m(e){let t=``,n=``,r=[];for(let{0:i,1:a,index:o}of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)){let e=a?`か`:p(i).replace(/ゔ(.?)/,(e,t)=>`ばびぶべぼ`[`あいうえお`.indexOf(t||`う`)]);for(e===`々`&&n||(n=e),t+=n;r.length<t.length;)r.push(o)}return{folded:t,offsets:[...r,e.length]}}function h(e){let t=e.replace(d,``);return t.length>=o&&(t=t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu,`$1ー?`)),(e.match(c)?.length??0)<2?t:t.replace(c,(e,n,r,i)=>r?`${n}(?:[わもがら]?${r.at(-1)})?`:i+e.length<t.length?`${n}${s}?`:n)}var g={address:0,name:1,folded:2,words:3,prefixes:4,substrings:5,none:6},_=e=>p(e.normalize(`NFKC`)).split(/[\s,\u3001\u30fb()"]+/).filter(Boolean),v=e=>e.join(` `).replace(/(?<=[\u2e80-\uffff]) (?=[\u2e80-\uffff])/g,``);function y(e,t,n){let r=[...e];return[...t].sort((e,t)=>t.length-e.length).every(e=>{let t=r.findIndex(t=>n(t,e));return t>=0&&r.splice(t,1).length>0})}var b=(e,t)=>/^[^@]+@.*\./.test(t)?e.startsWith(t):e.includes(t);function x({name:e,email:t=``},n){let r=_(n);if(r.length===0)return g.substrings;let[i,a]=[_(e),p(t)],[o,s,c]=[v(i),v(r),n.trim().normalize(`NFKC`).toLowerCase()];if(!r.every(e=>o.includes(e)||b(a,e)))return g.none;if(c===t)return g.address;if(c===e.toLowerCase())return g.name;let l=y(i,r,(e,t)=>e===t);return o===s||l&&i.length===r.length?g.folded:l?g.words:o.startsWith(s)||a.startsWith(s)||y(i,r,(e,t)=>e.startsWith(t))?g.prefixes:g.substrings}var S=(e,t)=>x({name:e},t)<g.none;function C(e,t,n=g.substrings){return e.map(e=>({item:e,rank:x(e,t)})).filter(({rank:e})=>e<=n).sort((e,t)=>e.rank-t.rank).map(({item:e})=>e)}function w(e,t,n){let r=e=>x(e,t)<=g.folded,i=e.some(e=>n(e)&&r(e));return e.filter(e=>!n(e)&&(!i||r(e)))}function T(e,t){return/\s/.test(t)?C(e,t,g.prefixes).filter(e=>!/\s$/.test(t)||x(e,t)>g.folded):C(e,t)}export{T as a,p as c,t as d,g as i,u as l,w as n,h as o,x as r,m as s,S as t,l as u};

@@ -1,1 +1,0 @@
-import{_ as e,h as t,n}from"./playerdialog-CD5doFzJ.js";import{$n as r,En as i,rr as a,xr as o}from"./index-BAln_hlG.js";function s(s,c,l,u){a(o(r,{name:`recording-player`,title:s,children:o(n,{source:l?{id:c,openVideo:async n=>e.open(await t(c,!1),i(l),u,n),getFileKey:async()=>i(l)}:c,title:s})}))}export{s as playPostedRecording};

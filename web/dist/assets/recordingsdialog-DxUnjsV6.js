@@ -1,1 +1,0 @@
-import"./playerdialog-CD5doFzJ.js";import{$n as e,xr as t,zr as n}from"./index-BAln_hlG.js";import{n as r,t as i}from"./recordinglist-k1_Ef0K0.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?t(e,{name:`recordings`,title:n(`recordings.title`),onClose:()=>a.dialog(``),children:t(i,{model:s})}):null}export{a as RecordingsDialog};
