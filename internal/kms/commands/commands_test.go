@@ -135,7 +135,7 @@ func TestAuditPages(t *testing.T) {
 	want := count
 	for before, more := int64(0), true; more; more = before != 0 {
 		var page struct {
-			Records []auditRecord
+			Records []struct{ Object string }
 			Next    int64
 		}
 		must.Succeed(t, json.Unmarshal([]byte(f.run(security, "", "list-audit", fmt.Sprintf(`{"event":"te","limit":200,"before":%d}`, before))), &page))

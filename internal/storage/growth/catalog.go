@@ -29,8 +29,10 @@ var Catalog = []Group{
 	{"messages", "msg_superseded msg_xmpp_outbox msg_alert msg_phone_call msg_calendar_event", "deleted on delivery, or beyond a fixed age or count"},
 	{"search", "msg_index_segment msg_index_counters msg_index_posting msg_index_block msg_index_data", "the retention of messages"},
 	{"whiteboards", "msg_board msg_board_entry msg_board_viewer", "the retention of messages"},
-	{"rooms", `closed_room door room_encryption room_origin room_creation room_access room_name personal_room`,
-		"one row for each room, forever: its link would otherwise work without its rules"},
+	{
+		"rooms", `closed_room door room_encryption room_origin room_creation room_access room_name personal_room`,
+		"one row for each room, forever: its link would otherwise work without its rules",
+	},
 	{"rooms", "room_code scheduled_meeting scheduled_invitee access_grant", "deleted after they end"},
 	{"rooms", "rec_directory rec_former_owner", "one row for each part, forever, so that a deleted recording does not return from a copy"},
 	{"rooms", "rec_entry rec_share rec_connector_key rec_post rec_keyless", "recording.keep_days"},
@@ -55,8 +57,10 @@ var Catalog = []Group{
 
 	// The KMS
 	{"kms_audit", "audit_row", "kms.audit_keep_days"},
-	{"keys", "kr_resource kr_key kr_member kr_leaver kr_mark kr_change kr_recovery kr_source kr_group_link kr_group_account kr_deletion kr_transfer",
-		"forever, like the content that they protect; each account has a daily limit"},
+	{
+		"keys", "kr_resource kr_key kr_member kr_leaver kr_mark kr_change kr_recovery kr_source kr_group_link kr_group_account kr_deletion kr_transfer",
+		"forever, like the content that they protect; each account has a daily limit",
+	},
 	{"", "kr_sign_in kr_confirmation kr_withdrawal kr_candidate kr_quota", "a few rows for each account or service, or deleted after they end"},
 	{"", `audit_head audit_key audit_sink seal_root seal_kek kr_consent kr_officer kr_service kr_single kr_rotation kr_provider kr_restore ks_settings`, "configuration"},
 
