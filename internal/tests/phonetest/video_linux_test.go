@@ -174,8 +174,16 @@ func TestVideoOfStillScreenStays(t *testing.T) {
 	}
 	frameBytes.Store(600)
 	e.awaitVideo(t, 's')
+
+	// A screen beyond the endpoint's bitrate goes on with fewer frames. 200 kbit/s are 15 of these in twelve seconds.
 	frameBytes.Store(20_000)
-	e.awaitVideo(t, 'h')
+	awaitIncrease(t, "the end of the small frames", &e.sent, 30)
+	before = e.frames['s'].Load()
+	awaitIncrease(t, "twelve seconds of the endpoint's frames", &e.sent, 120)
+	got := e.frames['s'].Load() - before
+	if t.Log(got, "large frames"); got < 3 || got > 24 {
+		t.Errorf("the endpoint received %d large frames", got)
+	}
 }
 
 // An endpoint that must be admitted again shows a blank frame meanwhile.
