@@ -36,7 +36,7 @@ func (e *Endpoint) SetCircle(ctx context.Context, name string) error {
 		if e.group.name == name {
 			return nil
 		}
-		for p := range e.subscription.listPreferences {
+		for _, p := range e.conf.tracks {
 			e.setSubscribed(p, false)
 		}
 		e.group.removeLimited(e)
@@ -53,11 +53,9 @@ func (e *Endpoint) SetCircle(ctx context.Context, name string) error {
 func (o *publisher) changeGroup(name string) []*endpoint {
 	affected := map[*endpoint]bool{}
 	for _, p := range o.publications {
-		for e := range p.subscribers {
-			if e.subscription.getPreference(p).subscribed {
-				e.setSubscribed(p, false)
-				affected[e] = true
-			}
+		for _, e := range p.listSubscribers() {
+			e.setSubscribed(p, false)
+			affected[e] = true
 		}
 	}
 	o.leaveGroup()

@@ -202,8 +202,8 @@ func (c *conference) close() {
 	if c.standby != nil {
 		c.standby.discard()
 	}
-	for _, p := range c.publications { // or every departure would rebind the slots of the others
-		p.subscribers = nil
+	for _, e := range c.endpoints { // or every departure would rebind the slots of the others
+		e.subscription = subscription{}
 	}
 	for _, e := range c.endpoints {
 		e.close()

@@ -105,9 +105,7 @@ func (e *endpoint) close() {
 			s.ssrc = 0 // retires a pass-through SSRC
 		}
 	}
-	for p := range e.subscription.listPreferences {
-		e.setPreference(p, defaultPreference)
-	}
+	e.subscription = subscription{}
 	e.slotEvents.delayed = false
 	e.group.removeLimited(e)
 	delete(e.conf.endpoints, e.id)

@@ -119,15 +119,12 @@ func Speak(n *Node, conference string, ids []ParticipantID, now int64) {
 	c.findSpeaker(now)
 }
 
-// CheckInvariants compares the node's derived state with its sources: the lists of subscribers, the
+// CheckInvariants compares the node's derived state with its sources: the
 // counts of available tracks, the sets of limited endpoints, and the shards' legs.
 func CheckInvariants(t testing.TB, n *Node) {
 	for _, c := range n.live() {
 		c.mu.Lock()
 		surplus := 0
-		for _, p := range c.publications {
-			surplus += len(p.subscribers)
-		}
 		for _, g := range c.groups {
 			surplus += len(g.limited[Audio]) + len(g.limited[Video])
 		}
@@ -143,11 +140,8 @@ func CheckInvariants(t testing.TB, n *Node) {
 // checkSubscriber returns the number of lists and sets that should have the endpoint.
 func checkSubscriber(t testing.TB, e *endpoint) (references int) {
 	var available [Video + 1]int
-	for p, pref := range e.subscription.listPreferences {
-		if references++; !p.subscribers[e] {
-			t.Errorf("%s is not among the subscribers of %s", e.id, p.id)
-		}
-		if pref.subscribed && p.media != nil {
+	for i, pref := range e.subscription.preferences {
+		if p := e.conf.tracks[i]; pref.subscribed && p.media != nil {
 			available[p.source.Kind()]++
 		}
 	}

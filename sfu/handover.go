@@ -254,13 +254,12 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 		}
 		st.Standbys, st.Bridge = st.indexRanking(c.succession.ranking), c.bridge.encode()
 	}
-	byTrack := make([]listedPreference, len(st.Tracks))
 	for i, x := range all {
 		st.Sessions = append(st.Sessions, x.ice)
 		if st.Media {
 			st.Endpoints[i].Ranking = st.indexRanking(x.e.transport.ranking)
 			captureControl(x.e, &st.Endpoints[i])
-			captureSubscription(&x.e.subscription, &st.Endpoints[i], byTrack)
+			captureSubscription(&x.e.subscription, &st.Endpoints[i])
 		}
 	}
 	return st, err
@@ -288,31 +287,21 @@ func captureMedia(st *conferenceState, e *endpoint, ice sessionState, now int64)
 	}
 }
 
-type listedPreference struct {
-	preference
-	listed bool
-}
-
-// captureSubscription lists the preferences in the order of their tracks, so that consecutive checkpoints differ
-// little. byTrack is scratch memory with an entry for each track, which it leaves empty.
-func captureSubscription(s *subscription, es *endpointState, byTrack []listedPreference) {
+// captureSubscription lists the preferences in the order of their tracks, so that consecutive checkpoints differ little.
+func captureSubscription(s *subscription, es *endpointState) {
 	es.Subscribed = slices.Grow(es.Subscribed, s.available[Audio]+s.available[Video])
 	for _, p := range s.pinned {
 		t := s.getPreference(p)
 		es.Views = append(es.Views, viewState{p.index, int(t.width), int(t.height), true})
 	}
-	for p, pref := range s.listPreferences {
-		byTrack[p.index] = listedPreference{pref, true}
-	}
-	for i, pref := range byTrack {
+	for i, pref := range s.preferences {
 		if pref.subscribed {
 			es.Subscribed = append(es.Subscribed, i)
 		}
-		if pref.listed && !pref.pinned && pref.tile != defaultPreference.tile {
+		if !pref.pinned && pref.tile != defaultPreference.tile {
 			es.Views = append(es.Views, viewState{i, int(pref.width), int(pref.height), false})
 		}
 	}
-	clear(byTrack)
 }
 
 // captureControl adds what the conference's lock guards.

@@ -21,7 +21,7 @@ type publisher struct {
 // publication is a published track. It is announced, then offered, and available once it is answered.
 type publication struct {
 	id        TrackID
-	index     int // in conference.tracks
+	index     int // in conference.tracks; -1 once it has ended
 	owner     *publisher
 	source    Source
 	codecs    []Codec
@@ -35,18 +35,15 @@ type publication struct {
 	media     *forward.Track // nil unless it is available; it belongs to the owner's shard
 	mirrors   map[*shard]*mirrored
 	quality   *sent // nil: unknown
-
-	subscribers map[*endpoint]bool // that have a preference for it; see endpoint.setPreference
 }
 
-// filterSubscribers calls keep once for each subscriber, and returns those for which it is true.
-func (p *publication) filterSubscribers(keep func(*endpoint) bool) (kept []*endpoint) {
-	for e := range p.subscribers {
-		if keep(e) {
-			kept = append(kept, e)
+func (p *publication) listSubscribers() (subscribers []*endpoint) {
+	for _, e := range p.owner.conf.endpoints {
+		if e.subscription.getPreference(p).subscribed {
+			subscribers = append(subscribers, e)
 		}
 	}
-	return kept
+	return subscribers
 }
 
 func (o *publisher) findTrack(id TrackID) *publication {
@@ -69,7 +66,7 @@ func (o *publisher) findSource(s Source) *publication {
 
 func (o *publisher) addPublication(p *publication) {
 	c := o.conf
-	p.owner, p.index, p.subscribers = o, len(c.tracks), map[*endpoint]bool{}
+	p.owner, p.index = o, len(c.tracks)
 	o.publications, c.tracks, c.publications[p.id] = append(o.publications, p), append(c.tracks, p), p
 }
 
@@ -77,18 +74,28 @@ func (o *publisher) addPublication(p *publication) {
 func (o *publisher) startPublication(p *publication) {
 	o.conf.tap(p)
 	o.conf.catalog.add(p)
-	o.conf.updateSubscribers(nil, p.filterSubscribers(func(e *endpoint) bool { return e.subscription.countAvailable(p) })...)
+	subscribers := p.listSubscribers()
+	for _, e := range subscribers {
+		e.subscription.available[p.source.Kind()]++
+	}
+	o.conf.updateSubscribers(nil, subscribers...)
 }
 
 // endPublication removes a publication, and lets other tracks have its slots.
 func (o *publisher) endPublication(p *publication) {
 	c, last := o.conf, len(o.conf.tracks)-1
+	var affected []*endpoint
+	for _, e := range c.endpoints {
+		if e.dropTrack(p) {
+			affected = append(affected, e)
+		}
+		e.subscription.moveLast(p.index, last)
+	}
 	c.tracks[p.index], c.tracks[last].index = c.tracks[last], p.index
+	p.index = -1
 	o.publications, c.tracks = deleteValue(o.publications, p), slices.Delete(c.tracks, last, last+1)
 	delete(c.publications, p.id)
 	c.catalog.remove(p)
-	affected := p.filterSubscribers(func(e *endpoint) bool { return e.dropTrack(p) })
-	p.subscribers = nil
 	p.end() // before the events: what arrives in a slot after them is not of p
 	c.updateSubscribers(nil, affected...)
 }
@@ -111,7 +118,7 @@ func (o *publisher) mutePublication(p *publication, muted bool) error {
 
 func (o *publisher) reselectSubscribers(p *publication) {
 	k := p.source.Kind()
-	affected := p.filterSubscribers(func(e *endpoint) bool { return o.group.limited[k][e] })
+	affected := slices.DeleteFunc(p.listSubscribers(), func(e *endpoint) bool { return !o.group.limited[k][e] })
 	o.conf.reselectTracks(slices.Values(affected), k, o.conf.node.now())
 }
 

@@ -11,7 +11,8 @@ type selectionInput struct {
 	kind            Kind
 	limit           int // the N of last-N, or the number of voices
 	subscription    *subscription
-	slots           []*slot // with the present bindings
+	slots           []*slot        // with the present bindings
+	tracks          []*publication // of the conference
 	catalog         catalog
 	loudest, recent []*publisher // see breakoutGroup
 }
@@ -27,9 +28,7 @@ type selection struct {
 func selectTracks(buffer []*publication, in *selectionInput) selection {
 	switch {
 	case in.subscription.available[in.kind] <= in.limit:
-		for p := range in.subscription.preferences[in.kind] {
-			buffer = in.appendTracks(buffer, math.MaxInt, p)
-		}
+		buffer = in.appendTracks(buffer, math.MaxInt, in.tracks...)
 		slices.SortFunc(buffer, compareJoinOrder)
 	case in.kind == Audio:
 		return in.selectLoudest(buffer)
@@ -96,7 +95,10 @@ func (in *selectionInput) appendVisible(tracks []*publication, p *publication) [
 // subscribed and available. A candidate may be nil.
 func (in *selectionInput) appendTracks(tracks []*publication, end int, candidates ...*publication) []*publication {
 	for _, p := range candidates {
-		if len(tracks) < end && in.subscription.preferences[in.kind][p].subscribed && p.media != nil && !slices.Contains(tracks, p) {
+		if len(tracks) >= end {
+			break
+		}
+		if p != nil && in.subscription.getPreference(p).subscribed && p.source.Kind() == in.kind && p.media != nil && !slices.Contains(tracks, p) {
 			tracks = append(tracks, p)
 		}
 	}

@@ -16,7 +16,7 @@ func newTrackTable() trackTable {
 	for i := range uint64(5) {
 		owner := &publisher{speakerID: i}
 		for letter, source := range map[string]Source{"m": Microphone, "c": Camera, "s": Screen, "a": ScreenAudio} {
-			p := &publication{id: TrackID(fmt.Sprint(letter, i+1)), owner: owner, source: source, levels: true, media: &forward.Track{}}
+			p := &publication{id: TrackID(fmt.Sprint(letter, i+1)), index: len(table), owner: owner, source: source, levels: true, media: &forward.Track{}}
 			table[string(p.id)], owner.publications = p, append(owner.publications, p)
 		}
 	}
@@ -87,6 +87,7 @@ func TestSelectTracks(t *testing.T) {
 				pref.width = 0
 			}
 			in.subscription.swapPreference(p, pref)
+			in.tracks = append(in.tracks, p)
 		}
 		for _, p := range table.parseTracks(c.speakers) {
 			in.loudest, in.recent = append(in.loudest, p.owner), append(in.recent, p.owner)

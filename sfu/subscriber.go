@@ -19,21 +19,12 @@ type slotEventState struct {
 	sentAt  int64 // of the last event that reported a change of speakers
 }
 
-// setPreference changes the subscription, and keeps the track's set of subscribers in step with it.
-func (e *endpoint) setPreference(p *publication, pref preference) {
-	if old := e.subscription.swapPreference(p, pref); pref == defaultPreference {
-		delete(p.subscribers, e)
-	} else if old == defaultPreference {
-		p.subscribers[e] = true
-	}
-}
-
 func (e *endpoint) setSubscribed(p *publication, subscribed bool) {
-	e.setPreference(p, preference{subscribed, e.subscription.getPreference(p).tile})
+	e.subscription.swapPreference(p, preference{subscribed, e.subscription.getPreference(p).tile})
 }
 
 func (e *endpoint) setTile(p *publication, t tile) {
-	e.setPreference(p, preference{e.subscription.getPreference(p).subscribed, t})
+	e.subscription.swapPreference(p, preference{e.subscription.getPreference(p).subscribed, t})
 }
 
 // dropTrack forgets a publication that is about to end, and reports whether the selection may change.
@@ -106,7 +97,7 @@ func (c *conference) reselectTracks(endpoints iter.Seq[*endpoint], k Kind, now i
 func (e *endpoint) updateSlots(k Kind) {
 	selected := selectTracks(make([]*publication, 0, maxSections), &selectionInput{
 		kind: k, limit: e.getLimit(k), subscription: &e.subscription, slots: e.slots,
-		catalog: e.conf.catalog, loudest: e.group.loudest, recent: e.group.recent,
+		tracks: e.conf.tracks, catalog: e.conf.catalog, loudest: e.group.loudest, recent: e.group.recent,
 	})
 	changes, waiting := bindSlots(make([]slotChange, 0, 8), e.slots, k, selected, e.conf.passThrough)
 	for _, change := range changes {

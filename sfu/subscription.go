@@ -4,9 +4,11 @@ import "github.com/sotto-edge/sotto/sfu/forward"
 
 // subscription is what a participant has asked to receive.
 type subscription struct {
-	preferences [Video + 1]map[*publication]preference // by kind, unless they are the default
-	available   [Video + 1]int                         // counts the subscribed tracks that are available
-	pinned      []*publication                         // in the order of pinning
+	// preferences is indexed like conference.tracks, and omits defaults at its end. A meeting has as many as the
+	// square of its size, so they have no pointers and need no hashing.
+	preferences []preference
+	available   [Video + 1]int // counts the subscribed tracks that are available
+	pinned      []*publication // in the order of pinning
 	maxVideos   int
 }
 
@@ -30,8 +32,8 @@ func newTile(width, height int, pinned bool) tile {
 }
 
 func (s *subscription) getPreference(p *publication) preference {
-	if pref, ok := s.preferences[p.source.Kind()][p]; ok {
-		return pref
+	if uint(p.index) < uint(len(s.preferences)) {
+		return s.preferences[p.index]
 	}
 	return defaultPreference
 }
@@ -39,14 +41,13 @@ func (s *subscription) getPreference(p *publication) preference {
 // swapPreference sets the preference for a track, and returns the previous one.
 func (s *subscription) swapPreference(p *publication, pref preference) preference {
 	k, old := p.source.Kind(), s.getPreference(p)
-	switch {
-	case pref == defaultPreference:
-		delete(s.preferences[k], p)
-	case s.preferences[k] == nil:
-		s.preferences[k] = map[*publication]preference{p: pref}
-	default:
-		s.preferences[k][p] = pref
+	if pref == old {
+		return old
 	}
+	for len(s.preferences) <= p.index {
+		s.preferences = append(s.preferences, defaultPreference)
+	}
+	s.preferences[p.index] = pref
 	if p.media != nil && pref.subscribed && !old.subscribed {
 		s.available[k]++
 	} else if p.media != nil && old.subscribed && !pref.subscribed {
@@ -60,23 +61,11 @@ func (s *subscription) swapPreference(p *publication, pref preference) preferenc
 	return old
 }
 
-// countAvailable counts a track that has become available, and reports whether it is subscribed.
-func (s *subscription) countAvailable(p *publication) bool {
-	subscribed := s.getPreference(p).subscribed
-	if subscribed {
-		s.available[p.source.Kind()]++
-	}
-	return subscribed
-}
-
-// listPreferences iterates over the preferences that are not the default.
-func (s *subscription) listPreferences(yield func(*publication, preference) bool) {
-	for _, preferences := range s.preferences {
-		for p, pref := range preferences {
-			if !yield(p, pref) {
-				return
-			}
-		}
+// moveLast follows the removal of a track, whose index the conference's last track has taken.
+func (s *subscription) moveLast(index, last int) {
+	if last < len(s.preferences) {
+		s.preferences[index] = s.preferences[last]
+		s.preferences = s.preferences[:last]
 	}
 }
 
