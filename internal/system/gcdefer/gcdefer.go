@@ -24,17 +24,22 @@ var state struct {
 	sync.Mutex
 	configured int
 	raised     int // 0: the configured value applies
+	timer      *time.Timer
 }
 
 // Begin lets the heap grow for a while, for work that media waits for. Further calls in that time do nothing.
 func Begin() { raisePercent(percent) }
 
-// Relax lets the heap grow as by Go's default for a while, because CPU time is scarce.
+// Relax lets the heap grow as by Go's default for a while, because CPU time is scarce. Further calls
+// extend the time, since its end costs a collection.
 func Relax() { raisePercent(busyPercent) }
 
 func raisePercent(to int) {
 	state.Lock()
 	defer state.Unlock()
+	if state.raised == busyPercent && to == busyPercent {
+		state.timer.Reset(duration)
+	}
 	if state.raised >= to {
 		return
 	}
@@ -46,7 +51,7 @@ func raisePercent(to int) {
 		state.configured = previous
 	}
 	state.raised = to
-	time.AfterFunc(duration, func() {
+	state.timer = time.AfterFunc(duration, func() {
 		state.Lock()
 		defer state.Unlock()
 		if state.raised == to {

@@ -46,3 +46,18 @@ func TestLoadYieldsToBegin(t *testing.T) {
 		expectAfter(1, duration, 25)
 	})
 }
+
+func TestRelaxLastsFromItsLastCall(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(25))
+	synctest.Test(t, func(t *testing.T) {
+		Relax()
+		time.Sleep(duration * 2 / 3)
+		Relax()
+		for _, want := range []int{busyPercent, 25} {
+			time.Sleep(duration * 2 / 3)
+			if got := debug.SetGCPercent(want); got != want {
+				t.Errorf("GOGC is %d, want %d", got, want)
+			}
+		}
+	})
+}

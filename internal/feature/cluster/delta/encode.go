@@ -110,10 +110,17 @@ func (e *encoder) matchWithin(i, old int) {
 
 // findNearby returns a match of b at the position from, or else the longest within maxShift of it.
 func findNearby(b, previous []byte, from int) (found, length int) {
+	if len(b) < minCopy {
+		return 0, 0
+	}
 	if length = measureMatch(b, previous, from); length >= minCopy {
 		return from, length
 	}
-	for candidate := from - maxShift; candidate <= from+maxShift; candidate++ {
+	start := binary.LittleEndian.Uint32(b)
+	for candidate := max(0, from-maxShift); candidate <= min(from+maxShift, len(previous)-minCopy); candidate++ {
+		if binary.LittleEndian.Uint32(previous[candidate:]) != start {
+			continue
+		}
 		if n := measureMatch(b, previous, candidate); n > length {
 			found, length = candidate, n
 		}

@@ -41,6 +41,7 @@ type Manager struct {
 type inheritance struct {
 	id       termID
 	standbys []node.ID
+	pause    time.Duration // before the first checkpoint
 }
 
 // New returns a Manager. The caller must call Run.
@@ -122,6 +123,7 @@ func (m *Manager) Open(ctx context.Context, meeting Meeting) {
 	m.mu.Lock()
 	if inherited, ok := m.expected[room]; ok {
 		o.id, o.succession.inherited, o.succession.home.hasArrived = inherited.id, inherited.standbys, true
+		o.firstPause = inherited.pause
 	}
 	m.mu.Unlock()
 	o.adopt(ctx, o.succession.choose(m, meeting))
@@ -152,10 +154,10 @@ func newInstance() uint64 { return uint64(time.Now().UnixMicro())<<10 | rand.Uin
 func lowerInstance(instance uint64) uint64 { return (1<<62 - instance) / 4 }
 
 // expect tells Open what the meeting that is being activated inherits, until done is called.
-func (m *Manager) expect(id termID, standbys []node.ID) (done func()) {
+func (m *Manager) expect(id termID, standbys []node.ID, pause time.Duration) (done func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.expected[id.Room] = inheritance{id, standbys}
+	m.expected[id.Room] = inheritance{id, standbys, pause}
 	return func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()

@@ -23,9 +23,6 @@ var (
 // endReasons has the arguments of Config.Ended.
 var endReasons = map[string]error{"merged": errDuplicate, "isolated": errIsolated}
 
-// maxCheckpointPause bounds the pause that keeps a busy meeting's checkpoints to a fifth of the time.
-const maxCheckpointPause = 100 * time.Millisecond
-
 // owner replicates one meeting of this node. Except for the first group of fields, its state
 // belongs to its goroutine.
 type owner struct {
@@ -42,8 +39,10 @@ type owner struct {
 	succession succession
 	term       *ownerTerm // nil: no node can take over
 	holding    bool
-	suspension uint64    // Manager.suspensions before the standbys were last chosen
-	drainingAt time.Time // when the first attempt to move the meeting began
+	pacer      pacer
+	firstPause time.Duration // before the first checkpoint
+	suspension uint64        // Manager.suspensions before the standbys were last chosen
+	drainingAt time.Time     // when the first attempt to move the meeting began
 }
 
 // Status describes a meeting that this node owns.
@@ -112,6 +111,9 @@ func (o *owner) abandon(reason error) {
 }
 
 func (o *owner) serve(ctx context.Context) error {
+	if o.firstPause > 0 {
+		run.Sleep(ctx, o.firstPause)
+	}
 	tick := time.NewTicker(checkpointInterval)
 	defer tick.Stop()
 	for review := true; ; {
@@ -207,7 +209,7 @@ func (o *owner) replicate(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, o.exportFailed(ctx, err)
 	}
-	pause := min(4*time.Since(start), maxCheckpointPause)
+	pause := o.pacer.choosePause(time.Since(start), time.Now())
 
 	var wg sync.WaitGroup
 	results := make([]status, len(o.succession.followers))

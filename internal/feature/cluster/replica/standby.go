@@ -164,7 +164,7 @@ func (ss *standbys) apply(ctx context.Context, s *standby, m *message) *message 
 	s.order, s.sessions = m.Standbys, m.Sessions
 	switch m.Kind {
 	case kindHandover:
-		if err := ss.activate(ctx, s); err != nil {
+		if err := ss.activate(ctx, s, 0); err != nil {
 			return refuse(err)
 		}
 		return replyWith(statusOK)
@@ -202,7 +202,7 @@ func (ss *standbys) awaitFailure(ctx context.Context, t *standbyTerm) {
 		s.endTerm()
 		return
 	}
-	if ss.activate(ctx, s) == nil {
+	if ss.activate(ctx, s, computeRecoveryPause(s.sessions)) == nil {
 		ss.m.counters.takeovers.Add(1)
 		log.Warn("meeting taken over", "witness", t.witness, "after", time.Since(failedAt).Round(100*time.Microsecond))
 	}
@@ -232,11 +232,12 @@ func (ss *standbys) askWitness(ctx context.Context, t *standbyTerm, deadline tim
 	}
 }
 
-// activate makes this node the owner of the next generation, and removes the record.
-func (ss *standbys) activate(ctx context.Context, s *standby) error {
+// activate makes this node the owner of the next generation, and removes the record. The first checkpoint
+// follows after the pause.
+func (ss *standbys) activate(ctx context.Context, s *standby, pause time.Duration) error {
 	next := s.latest
 	next.Generation++
-	defer ss.m.expect(next, s.order)()
+	defer ss.m.expect(next, s.order, pause)()
 	err := s.copy.Activate(ctx)
 	if err == nil {
 		s.copy = nil
