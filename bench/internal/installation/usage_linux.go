@@ -1,6 +1,7 @@
 package installation
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -19,7 +20,7 @@ import (
 // nodes are zero without metrics.
 type Usage struct {
 	At           time.Time
-	MediaThreads int
+	MediaThreads int // at most one for each core
 	RSSBytes     float64
 	ReducesVideo bool // any media thread
 	// Resource is what a node has the least of to spare, and ResourceUsed its used share.
@@ -67,10 +68,11 @@ func (in *Installation) ReadUsage(ctx context.Context) (u Usage, err error) {
 		}
 		u.serverSeconds += metrics["process_cpu_seconds_total"]
 		u.RSSBytes += metrics["process_resident_memory_bytes"]
+		shards := 0
 		for series, value := range metrics {
 			switch name, _, _ := strings.Cut(series, "{"); name {
 			case "sotto_sfu_shards_sessions":
-				u.MediaThreads++
+				shards++
 			case "sotto_sfu_shards_video_reduction_level":
 				u.ReducesVideo = u.ReducesVideo || value > 0
 			case "sotto_cluster_checkpoint_bytes_total":
@@ -82,6 +84,7 @@ func (in *Installation) ReadUsage(ctx context.Context) (u Usage, err error) {
 				u.Resource, u.ResourceUsed = resources[series], value
 			}
 		}
+		u.MediaThreads += min(shards, cmp.Or(int(metrics["go_sched_gomaxprocs_threads"]), shards))
 	}
 	own, err := proc.Of(0)
 	u.At, u.generatorSeconds = time.Now(), own.CPU().Seconds()

@@ -148,7 +148,13 @@ func (a *allocation) transact(method stun.Method, attributes stun.Setter) error 
 		}
 		if !a.noteChallenge(response) || challenged {
 			var code stun.ErrorCodeAttribute
-			return errors.Join(code.GetFrom(response), fmt.Errorf("%s: %s", method, code))
+			if err := code.GetFrom(response); err != nil {
+				return fmt.Errorf("%s: %w", method, err)
+			}
+			if code.Code == stun.CodeAllocQuotaReached || code.Code == stun.CodeInsufficientCapacity {
+				return fmt.Errorf("%s: %s; raise turn.user_allocations and turn.allocations", method, code)
+			}
+			return fmt.Errorf("%s: %s", method, code)
 		}
 	}
 }
