@@ -66,7 +66,7 @@ test('an administrator archives and repairs a space, and removes a held member (
   await bob.shows(['Goodbye.'])
   await bob.audit()
   await screenshot('messaging-recipient-gone')
-  const row = await bob.see('.msg-space', 'Deleted account')
+  const row = await bob.see('.msg-space', `${lee.name} (deleted)`)
   await bob.click('details')
   await bob.click('hide-space')
   await row.waitFor({ state: 'detached' })

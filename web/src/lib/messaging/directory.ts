@@ -77,6 +77,11 @@ export class Directory {
     return (this.cache.has(account) ? this.cache : this.restored).get(account);
   }
 
+  /** @internal Returns the name that this device had stored for a colleague who has since been deleted, or ''. */
+  getFormerName(account: string): string {
+    return this.get(account) === null && account.endsWith(this.suffix) ? this.restored.get(account)?.name ?? '' : '';
+  }
+
   /** @internal Reports whether the name alone does not identify a person. */
   isAmbiguous({ account, name }: Person): boolean {
     return this.withSharedName.has(account) || this.namesakes.isAmbiguous(name);

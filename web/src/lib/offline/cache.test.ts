@@ -1,8 +1,10 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import type { MessagingClient } from '../messaging/client';
+import { Directory } from '../messaging/directory';
 import { Fallback, selectPage } from '../messaging/fallback';
 import type { PageQuery } from '../messaging/fallback';
 import type { Message } from '../messaging/message';
+import type { Services } from '../messaging/services';
 import type { Space } from '../messaging/space';
 import { OfflineCache } from './cache';
 import { HistoryCopy } from './historycopy';
@@ -120,4 +122,24 @@ test.each([[29, true, 3], [31, true, 1], [0, false, 1]])('a cache of %d days ago
   const stored = storeTwoMessages().set('index', encodeRecord({ savedAt: Date.now() - days * dayMs })).set('draft/s/0', '{}');
   const index = await new OfflineCache(createRecords(stored), () => isAllowed).readIndex();
   expect([index !== null, stored.size, stored.has('draft/s/0')]).toEqual([count === 3, count, true]);
+});
+
+test('the name of a deleted account is kept only for a direct space, and without the address', async () => {
+  const stored = new Map<string, string>();
+  const createSpace = (id: string, peer?: string) => ({
+    id, info: { members: 2, expired: 0, updated: new Date(0) }, offline: {}, members: { current: [{ account: 'member@x' }] }, takeSnapshot: () => ({ state: { peer } }),
+  });
+  let people = ['peer@x', 'member@x', 'partner@y'].map((account) => ({ account, name: `Name of ${account}`, email: account }));
+  for (let reloads = 0; reloads < 2; reloads++) {
+    const directory = new Directory({ backend: { account: 'me@x', agent: { lookUpPeople: async () => [] } }, changed() {} } as unknown as Services);
+    directory.restore(people);
+    await directory.lookUp(...people.map(({ account }) => account));
+    const spaces = [createSpace('direct', 'peer@x'), createSpace('federated', 'partner@y'), createSpace('group')];
+    const [cache, ended] = [new OfflineCache(createRecords(stored), () => true), new AbortController()];
+    cache.follow({ account: 'me@x', connected: true, directory, spaces, on() {}, getVersion: () => 0 } as unknown as MessagingClient, ended.signal);
+    await cache.save();
+    ended.abort();
+    people = [...(await cache.readIndex())!.people];
+    expect(people).toEqual([{ account: 'peer@x', name: 'Name of peer@x', email: '' }]);
+  }
 });

@@ -127,11 +127,16 @@ export class OfflineCache implements HistorySource {
       const members = this.copies.has(space.id) && space.info.members <= maxMembers ? space.members.current : null;
       return { ...space.takeSnapshot(client.getVersion(space.id)), members };
     });
+    const peers = spaces.flatMap(({ state }) => state.peer ?? []);
     const accounts = new Set([
-      client.account, ...spaces.flatMap(({ state }) => state.peer ?? []), ...[...this.copies.values()].flatMap((copy) => copy.accounts),
+      client.account, ...peers, ...[...this.copies.values()].flatMap((copy) => copy.accounts),
       ...spaces.flatMap(({ members }) => members?.map(({ account }) => account) ?? []),
     ]);
     const people = [...accounts].slice(0, maxPeople).flatMap((account) => client.directory.get(account) ?? []); // a lookup causes another save
+    for (const account of peers) {
+      const name = client.directory.getFormerName(account); // it titles the direct space
+      if (name) people.push({ account, name, email: '' });
+    }
     const savedAt = Math.floor(Date.now() / dayMs) * dayMs;
     const index = encodeRecord({ spaces, people, retentionDays: client.retentionDays, savedAt } satisfies IndexRecord);
     if (index !== this.saved.index) await this.records.write(indexName, index);

@@ -49,9 +49,14 @@ export function joinNames(names: readonly string[]): string {
   return new Intl.ListFormat(language()).format(names);
 }
 
+function nameDirectSpace(client: MessagingClient, peer: string): string {
+  const name = client.directory.getFormerName(peer);
+  return name ? m('deletedPeer', { name }) : nameOf(client, peer);
+}
+
 export function titleOf(client: MessagingClient, space: Space): string {
   const { peer, title, titleUnreadable, host } = space.info;
-  if (peer) return nameOf(client, peer);
+  if (peer) return nameDirectSpace(client, peer);
   if (titleUnreadable) return m('titleUnreadable');
   if (title.trim()) return title;
   return host ? m('hostedSpace', { domain: host }) : m('untitled');

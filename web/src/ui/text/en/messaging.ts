@@ -27,6 +27,7 @@ export default {
   untitled: 'Untitled space',
   titleUnreadable: 'Title cannot be decrypted',
   deletedAccount: 'Deleted account',
+  deletedPeer: '{name} (deleted)',
   externalAccount: 'Member of {domain}',
   you: 'You',
   active: 'Active',

@@ -29,6 +29,7 @@ export default {
   hostedNotice: 'この会話は外部組織 {domain} がホストしており、暗号鍵も同組織が管理しています。',
   peerGone: '相手のアカウントが無効化または削除されたため、送信できません。これまでの会話は引き続き閲覧できます。',
   hostUnreachable: 'この会話をホストしている {domain} に接続できません。メッセージは復旧後に送信されます。',
+  deletedPeer: '{name}（削除済み）',
   externalAccount: '{domain} のユーザー',
   you: '自分',
   active: 'オンライン',
