@@ -114,16 +114,16 @@ async function enableFeatures(alice) {
   await assert.rejects(ui.confirm({ code: await readCode('Claim code'), saved: true }), /setup code is wrong/)
   const code = await readCode('Setup code')
   // The page is reloaded after the officer is appointed, and before the services are on.
-  const change = new Promise((resolve) => void page.route('**/admin/v1/settings', (route) => (route.request().method() === 'PATCH' ? resolve(route) : route.continue())))
+  let isHeld = false
+  const change = new Promise((resolve) => void page.route('**/admin/v1/settings', (route) => {
+    if (isHeld || route.request().method() !== 'PATCH') return route.continue()
+    isHeld = true
+    return resolve(route)
+  }))
   await ui.fill({ code })
   await ui.press(ui.action('submit', page.locator('dialog[open]')))
   await change
-  const question = page.waitForEvent('dialog').then((dialog) => dialog.accept().then(() => dialog.type()))
   await page.reload()
-  assert.equal(await question, 'beforeunload')
-  await page.unrouteAll({ behavior: 'ignoreErrors' })
-  await ui.press('resume-features')
-  await ui.confirm({ credential })
   for (const name of ['recording', 'search']) await ui.see(`[data-feature=${name}] .badge.good`)
   await capture(ui, 'enabled')
   await page.close()

@@ -60,8 +60,9 @@ type Runner struct {
 // call is an authorized command.
 type call struct {
 	*Runner
-	actor string // the officer if the command needs one, or else the account
-	input string
+	caller wire.Caller
+	actor  string // the officer if the command needs one, or else the account
+	input  string
 }
 
 type definition struct {
@@ -144,14 +145,14 @@ func (r *Runner) RunCommand(ctx context.Context, caller wire.Caller, permissions
 		r.Refused(caller, command.Name+": no role allows it")
 		return "", refuse(wire.StatusForbidden, "forbidden", "your roles do not allow this command")
 	}
-	c := call{Runner: r, actor: caller.User + "@" + caller.Domain, input: command.Input}
+	c := call{Runner: r, caller: caller, actor: caller.User + "@" + caller.Domain, input: command.Input}
 	if d.needsOfficer {
-		officer, err := r.Keyring.Officer(ctx, command.Officer.Expose())
+		officer, reason, err := findOfficer(ctx, c, command)
 		if errors.Is(err, keyring.ErrOfficer) {
 			r.Refused(caller, command.Name+": invalid officer credential")
 		} else if err == nil {
 			err = r.Keyring.Record(ctx, audit.Entry{
-				Org: r.Host, Event: "officer.authenticate", Outcome: audit.Done, Actor: c.actor, Client: caller.Device, Object: officer, Reason: command.Name,
+				Org: r.Host, Event: "officer.authenticate", Outcome: audit.Done, Actor: c.actor, Client: caller.Device, Object: officer, Reason: reason,
 			})
 		}
 		if err != nil {

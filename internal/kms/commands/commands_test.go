@@ -67,7 +67,12 @@ func newEmptyFixture(t *testing.T) *fixture {
 // run returns the output, or the code of a refusal.
 func (f *fixture) run(permissions, officer, name, input string) string {
 	f.t.Helper()
-	output, err := f.RunCommand(f.t.Context(), wire.Caller{User: "u_1", Domain: host}, permissions, wire.Command{Name: name, Officer: wire.NewBearer(officer), Input: input})
+	return f.runAs(wire.Caller{User: "u_1", Domain: host}, permissions, officer, name, input)
+}
+
+func (f *fixture) runAs(caller wire.Caller, permissions, officer, name, input string) string {
+	f.t.Helper()
+	output, err := f.RunCommand(f.t.Context(), caller, permissions, wire.Command{Name: name, Officer: wire.NewBearer(officer), Input: input})
 	if refusal, ok := errors.AsType[*wire.Error](err); ok {
 		code, _, _ := strings.Cut(refusal.Reason, ":")
 		return code

@@ -11,6 +11,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/setupcode"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/wire"
 )
 
 const owner = admin + " " + issuer.RolePrefix + "admin"
@@ -81,4 +83,42 @@ func TestSetupCodeEnds(t *testing.T) {
 	f, code = newSetupFixture(t, time.Now())
 	must.Succeed(t, f.Store.Update(t.Context(), func(tx *store.Tx) error { return restoremark.Record(tx, host) }))
 	expectRefusal("restored", f, code)
+}
+
+func TestChosenServicesNeedNoCredential(t *testing.T) {
+	f, code := newSetupFixture(t, time.Now())
+	credential, own := "ko_"+strings.Repeat("a", 32), wire.Caller{User: "u_1", Domain: host, Device: "d_1"}
+	expect := func(why string, caller wire.Caller, name, input, want string) {
+		t.Helper()
+		if got := f.runAs(caller, owner, "", name, input); !strings.Contains(got, want) {
+			t.Errorf("%s: %s, want %s", why, got, want)
+		}
+	}
+	formatChoice := func(code, services string) string {
+		return fmt.Sprintf(`{"code":%q,"credential":%q,"services":[%s]}`, code, credential, services)
+	}
+	const appoint, enable, refused = "appoint-first-officer", "enable-service", "officer_required"
+	search := f.publishKey("content", keyring.Index, 'a')
+	expect("an unknown type", own, appoint, formatChoice(code, `"other"`), "bad_request")
+	expect("a wrong code", own, appoint, formatChoice("wrong", `"index"`), "wrong_code")
+	expect("after a wrong code", own, enable, search, refused)
+
+	expect("the appointment", own, appoint, formatChoice(code, `"index"`), "{}")
+	expect("the state", own, "get-state", "", `"chosenServices":["index"]`)
+	expect("another device", wire.Caller{User: "u_1", Domain: host, Device: "d_2"}, enable, search, refused)
+	expect("another account", wire.Caller{User: "u_2", Domain: host, Device: "d_1"}, enable, search, refused)
+	expect("another command", own, "give-consent", `{"type":"index"}`, refused)
+	expect("another type", own, enable, `{"type":"dlp"}`, refused)
+	expect("the chosen type", own, enable, search, `"allowed":true`)
+	if got := f.run(security, "", "list-audit", `{"search":"as chosen at setup"}`); !strings.Contains(got, "u_1@example.org") {
+		t.Errorf("the audit log does not name the account: %s", got)
+	}
+	search = f.publishKey("content", keyring.Index, 'b')
+	expect("a second use", own, enable, search, refused)
+
+	must.Succeed(t, f.SetupCode.SaveChoice(own, []keyring.Service{keyring.Index}, time.Now().Add(-setupcode.ChoiceLifetime-time.Second)))
+	expect("an expired choice", own, enable, search, refused)
+	expect("a repeated appointment", own, appoint, formatChoice("", `"index"`), "{}")
+	f.expectOutput("credential", credential, "require-two", `{"name":"otto"}`)
+	expect("with two officers", own, enable, search, refused)
 }

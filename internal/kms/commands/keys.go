@@ -33,7 +33,8 @@ type state struct {
 
 	Candidates []servicekey.Key `json:"candidates"`
 
-	AcceptsSetupCode bool `json:"acceptsSetupCode,omitempty"`
+	AcceptsSetupCode bool              `json:"acceptsSetupCode,omitempty"`
+	ChosenServices   []keyring.Service `json:"chosenServices,omitempty"`
 }
 
 func getState(ctx context.Context, c call, _ none) (s state, err error) {
@@ -48,6 +49,9 @@ func getState(ctx context.Context, c call, _ none) (s state, err error) {
 		return s, err
 	}
 	if s.AcceptsSetupCode, err = c.SetupCode.IsPending(ctx); err != nil {
+		return s, err
+	}
+	if s.ChosenServices, err = listChosenServices(ctx, c); err != nil {
 		return s, err
 	}
 	s.Services, err = c.Keyring.Accounts(ctx)

@@ -52,6 +52,9 @@ func enableService(ctx context.Context, c call, in enableInput) (out ops.Consent
 	if err == nil && after > 0 && after == before {
 		err = keyring.ErrSame
 	}
+	if err == nil {
+		err = c.SetupCode.RemoveChosen(in.Type)
+	}
 	return ops.Consent{Type: in.Type, Allowed: after == 0}, err
 }
 

@@ -5,6 +5,7 @@
 //   - Only a digest of the code is stored, in a file that no backup contains.
 //   - The code ends with the first officer of any domain, with a restore, with the root key for
 //     which it was issued, and after [LifetimeDays].
+//   - The services chosen with it are listed only to the same account and device, for [ChoiceLifetime].
 package setupcode
 
 import (

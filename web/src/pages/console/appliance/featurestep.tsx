@@ -1,14 +1,14 @@
 // The step of the setup guide that turns on encrypted recording and search.
 
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { canChangeSettings } from '../../../lib/adminconsole';
 import { consoleText } from '../../../ui/text/console';
 import type { KmsState } from '../keys/commands';
 import { OfficerDialog, useKmsState } from '../keys/officer';
 import { account, hasFeature } from '../session';
-import { Badge, Button, Card, Checkbox, CopyValue, FormDialog, Loaded, Notice, TextField, openDialog, pageLink, saveFile, showToast, useForm } from '../ui';
-import { enableFeatures, generateCredential, quickFeatures } from './quickstart';
+import { Badge, Button, Card, Checkbox, CopyValue, ErrorNotice, FormDialog, Loaded, Notice, TextField, openDialog, pageLink, saveFile, showToast, useAction, useForm } from '../ui';
+import { enableFeatures, generateCredential, listInterrupted, quickFeatures } from './quickstart';
 import type { QuickFeature } from './quickstart';
 
 const t = consoleText('appliance/setup');
@@ -33,7 +33,7 @@ function EnableDialog({ credential }: { credential: string }): VNode {
   );
 }
 
-/** Does the remaining steps for the single officer, as after a reload during the first attempt. */
+/** Does the remaining steps for the single officer, as after a failed first attempt. */
 function ResumeDialog({ features }: { features: readonly QuickFeature[] }): VNode {
   const form = useForm({ recording: true, search: true });
   const submit = async (credential: string): Promise<void> => {
@@ -52,10 +52,22 @@ function readStatus(state: KmsState, { feature, type }: QuickFeature): 'on' | 'o
   return !hasFeature(feature) ? 'off' : isApproved ? 'on' : 'unapproved';
 }
 
-function ResumeButton({ state }: { state: KmsState }): VNode | null {
+/** Continues by itself after a reload, and otherwise offers to turn on the rest. */
+function RemainingSteps({ state }: { state: KmsState }): VNode | null {
+  const { busy, error, run } = useAction();
+  useLayoutEffect(() => {
+    const features = listInterrupted(state);
+    if (features.length > 0) void run(() => enableFeatures(features).then(() => showToast(t('enabled'))));
+  }, [state]);
+  if (busy) return <p class="row" role="status"><span class="spinner" />{t('enabling')}</p>;
   const remaining = listOffered().filter((feature) => readStatus(state, feature) !== 'on');
   if (remaining.length === 0 || !state.singleAdministrator || !canChangeSettings(account)) return null;
-  return <div><Button action="resume-features" onClick={() => openDialog(<ResumeDialog features={remaining} />)}>{t('enable')}</Button></div>;
+  return (
+    <>
+      <ErrorNotice error={error} />
+      <div><Button action="resume-features" onClick={() => openDialog(<ResumeDialog features={remaining} />)}>{t('enable')}</Button></div>
+    </>
+  );
 }
 
 function FeatureLink({ state, ...feature }: QuickFeature & { state: KmsState }): VNode {
@@ -75,7 +87,7 @@ export function FeatureStep(): VNode {
     <Card title={t('features')} description={t('featuresText')}>
       <Loaded query={query}>{(state) => (state.acceptsSetupCode && canChangeSettings(account)
         ? <div><Button variant="primary" action="enable-features" onClick={() => openDialog(<EnableDialog credential={credential} />)}>{t('enable')}</Button></div>
-        : <>{listOffered().map((feature) => <FeatureLink key={feature.name} state={state} {...feature} />)}<ResumeButton state={state} /></>
+        : <>{listOffered().map((feature) => <FeatureLink key={feature.name} state={state} {...feature} />)}<RemainingSteps state={state} /></>
       )}</Loaded>
     </Card>
   );

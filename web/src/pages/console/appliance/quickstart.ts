@@ -1,10 +1,10 @@
 // Appoints the first officer, turns features on and approves their services.
 
 import { failureOf } from '../../../lib/api';
-import { confirmUnload } from '../../../lib/unload';
 import { consoleText } from '../../../ui/text/console';
 import { runCommand } from '../keys/commands';
-import { account } from '../session';
+import type { KmsState } from '../keys/commands';
+import { account, resumeSession } from '../session';
 import { changeSettings, isOn, loadSettings } from '../settings/store';
 
 const t = consoleText('appliance/setup');
@@ -34,26 +34,30 @@ async function awaitKeys({ name, type }: QuickFeature): Promise<string[]> {
   throw new Error(t('notStarted', { feature: t(`feature.${name}`) }));
 }
 
-async function appointOfficer(code: string, credential: string): Promise<void> {
-  await runCommand(account, 'appoint-first-officer', { code: code.normalize('NFKC'), credential }).catch((error: unknown) => {
+async function appointOfficer(code: string, credential: string, services: string[]): Promise<void> {
+  await runCommand(account, 'appoint-first-officer', { code: code.normalize('NFKC'), credential, services }).catch((error: unknown) => {
     throw failureOf(error).code === 'wrong_code' ? new Error(t('wrongCode')) : error;
   });
 }
 
+let hasStarted = false;
+
+/** Returns the features that were chosen before this page was loaded, and are not yet approved. */
+export function listInterrupted({ chosenServices }: KmsState): QuickFeature[] {
+  return hasStarted ? [] : quickFeatures.filter(({ type }) => chosenServices?.includes(type));
+}
+
 /**
- * Can be repeated after a failure or a reload, and needs no code once the officer exists. The code and the
- * credential travel only in the KMS's secure channel.
+ * Can be repeated after a failure or a reload. It needs no code once the officer exists, and no credential for
+ * interrupted features. The code and the credential travel only in the KMS's secure channel.
  */
-export async function enableFeatures(features: readonly QuickFeature[], credential: string, code?: string): Promise<void> {
+export async function enableFeatures(features: readonly QuickFeature[], credential = '', code?: string): Promise<void> {
   if (features.length === 0) throw new Error(t('chooseFeature'));
-  addEventListener('beforeunload', confirmUnload); // only this page has the credential for the approvals
-  try {
-    if (code !== undefined) await appointOfficer(code, credential);
-    const settings = await loadSettings();
-    const changes = features.filter(({ setting }) => !isOn(settings, setting)).map(({ setting }) => [setting, true] as const);
-    if (changes.length > 0) await changeSettings(settings, Object.fromEntries(changes), false);
-    for (const feature of features) await runCommand(account, 'enable-service', { type: feature.type, keys: await awaitKeys(feature) }, credential);
-  } finally {
-    removeEventListener('beforeunload', confirmUnload);
-  }
+  hasStarted = true;
+  if (code !== undefined) await appointOfficer(code, credential, features.map(({ type }) => type));
+  const settings = await loadSettings();
+  const changes = features.filter(({ setting }) => !isOn(settings, setting)).map(({ setting }) => [setting, true] as const);
+  if (changes.length > 0) await changeSettings(settings, Object.fromEntries(changes), false);
+  for (const feature of features) await runCommand(account, 'enable-service', { type: feature.type, keys: await awaitKeys(feature) }, credential);
+  if (changes.length === 0) resumeSession(); // the page may have loaded before the features were on
 }

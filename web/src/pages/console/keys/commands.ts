@@ -35,6 +35,8 @@ export interface KmsState {
   candidates?: Candidate[] | null;
   singleAdministrator?: boolean;
   acceptsSetupCode?: boolean;
+  /** The types that this device has chosen with the setup code, and can enable without a credential. */
+  chosenServices?: string[];
   nextRotation?: string;
 }
 
@@ -105,7 +107,7 @@ interface Commands {
   'set-settings': [{ service: string; values: Record<string, string> }, ServiceSettings];
   'approve-settings': [{ service: string; id: string }, ServiceSettings];
   'remove-settings': [{ service: string; id?: string }, ServiceSettings];
-  'appoint-first-officer': [{ code: string; credential: string }, Nothing];
+  'appoint-first-officer': [{ code: string; credential: string; services: string[] }, Nothing];
   'require-two': [{ name: string }, { name: string; credential: string }];
   'add-officer': [{ name: string }, { name: string; credential: string }];
   'remove-officer': [{ name: string }, Nothing];

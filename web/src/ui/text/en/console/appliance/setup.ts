@@ -31,6 +31,7 @@ export default {
   download: 'Save as a file',
   saved: 'I have saved this credential in a safe place',
   enable: 'Turn on',
+  enabling: 'Turning on…',
   enabled: 'Turned on. If you are in a meeting, join it again to record.',
   chooseFeature: 'Choose at least one feature.',
   notStarted: '{feature} has not started. Try again, or keep the credential and check the Health page.',
