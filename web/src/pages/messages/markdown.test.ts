@@ -40,6 +40,7 @@ test.each([
 test.each([
   '\\\\files01\\projects\\_drafts\\plan_\\*.xlsx', '12*4*365', '2 * 3 * 4', '2**3**4', '(a+b)*c*(d+e)', '単価*数量*日数', '議事録_最終_版.docx', 'snake_case_name',
   '__init__.py and __name__', '_a_b_', 'the fields _id, _rev and type_', '_id and type_', '_cache, size or from_', '_idとtype_', '_id is set before next_', '_cache has no type_',
+  '_userId and createdAt_', '_widget or class_', '_foo, baz and bar_',
   'rm *.js *.css', 'ls *a*.txt', '**/node_modules/**', 'src/**/a/**/*.ts', 'f(*args, **kwargs)', 'int *a, *b', '*/5 * * * *',
   '/* a */', '/** a **/', 'count(*), sum(*)', '~/a ~/b 1~2~3', '(^_^) (^_^)', 'm(_ _)m', '(*^_^*)', '¯\\_(ツ)_/¯', '(´・ω・`) (´・ω・`)', 'don`t and won`t', '>_<', '> 5 items',
   '>>> x', '- 5 degrees', '+ a\n- b\n* c', '1. a\n3. b', '# comment\n  a:\n\n\n\tb', '---', '****', 'a\n===', '~~~~~~\na', 'a | b', 'a[0](b)', ':tada:',
@@ -99,4 +100,10 @@ test('the rows of a table are not padded', () => {
   for (const text of [table(990, 1990), table(500, 1000, '> '), table(500, 1000).replaceAll('\n', '\r')]) {
     expect(JSON.stringify(parseMarkdown(text)).length).toBeLessThan(30 * text.length);
   }
+});
+
+test.each([
+  'now and then', 'black or white', 'yes, please', 'to and from', 'size and shape', 'slow, steady and sure', 'not my type', 'in a different class', 'iPhone or iPad', 'next and last',
+])('_%s_ is in italics', (text) => {
+  expect(parseMarkdown(`_${text}_`).map(outline).join('')).toBe(`p{em{${text}}}`);
 });

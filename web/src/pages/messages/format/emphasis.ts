@@ -31,12 +31,18 @@ export function canClose(marker: string, before: string, after: string): boolean
   return !/^[\p{L}\p{N}]/u.test(after) || before.endsWith(':') || endsWide.test(before) || startsWide.test(after);
 }
 
-const name = String.raw`[a-z][a-zA-Z\d]*`;
-/** Names in a list, a first word that usually has a leading underscore, or a last one that is a reserved word. */
+const word = String.raw`[a-z][a-zA-Z\d]*`;
+const separator = String.raw`(?:,? (?:and|or|vs\.?|[/&=]) |, | ?[\u3068\u3084\u3001] ?)`;
+/** These get a trailing underscore because a programming language reserves them. */
+const reservedWord = '(?:id|type|class|lambda)';
+/** A word in camel case, or a common name of a field. */
+const fieldName = String.raw`(?:[a-z]{2,}[A-Z][a-z][a-zA-Z\d]*|${reservedWord}|args|bar|buffer|cache|config|count|ctx|data|foo|from|index|items|key|len|length|lock|name|next|prev|ptr|self|size|value)`;
+/** Only the first and the last word tell `_id and type_` from `_now and then_`. */
 const separateNames = new RegExp([
-  String.raw`^${name}(?:(?:,? (?:and|or|vs\.?|[/&=]) |, | ?[\u3068\u3084\u3001] ?)${name})+$`,
   String.raw`^(?:id|rev)\W.*[a-z]$`,
-  String.raw`^[a-z]\S* .* (?:id|type|class|lambda)$`,
+  `^${fieldName}(?:${separator}${word})*${separator}${fieldName}$`,
+  `^(?:${word}${separator})+${reservedWord}$`,
+  `^${fieldName},? .* ${reservedWord}$`,
 ].join('|'));
 
 /** Reports whether underscores are part of names, as in `__init__`, `_a_b_` and `_id and type_`. */
