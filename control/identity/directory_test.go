@@ -78,6 +78,13 @@ func TestNamesAreFoundAsTyped(t *testing.T) {
 			{"e4", "Mary Ann O’Neil"},
 			{"e5", "髙橋 健"},
 			{"e0", "Jose Garcia"},
+			{"p1", "Pat O'Hara"},
+			{"p2", "Ann Smith-Jones"},
+			{"p3", "J.R. Ewing"},
+			{"p4", "Jean Pierre Roy"},
+			{"p5", "Kim ODea"},
+			{"p6", "Taro Sato"},
+			{"taro-sato", "Taro J. Sato"},
 		} {
 			member, _ := r.join(alice, account[0])
 			r.do(member, http.MethodPut, "/v1/me", wire.Rename{Name: account[1]}, nil)
@@ -86,6 +93,8 @@ func TestNamesAreFoundAsTyped(t *testing.T) {
 			"ian.young@" + domain: "Ian Young", "Ian Young": "Ian Young", "young ian": "Ian Young", "Ian": "Ian Young", "Ed": "Ed Stone",
 			"José García": "José García", "jose garcia": "Jose Garcia", "Ngozi Okafor": "Okafor, Ngozi", "lefevre elodie": "Élodie LEFÈVRE",
 			"Mary O'Neil": "Mary Ann O’Neil", "高橋": "髙橋 健", "高橋健": "髙橋 健",
+			"oneil": "Mary Ann O’Neil", "ohara": "Pat O'Hara", "O’Hara": "Pat O'Hara", "pat o hara": "Pat O'Hara", "smithjones": "Ann Smith-Jones",
+			"jr": "J.R. Ewing", "Jean-Pierre": "Jean Pierre Roy", "o'dea": "Kim ODea", "taro-sato": "Taro J. Sato",
 		} {
 			var best wire.Directory
 			if r.do(alice, http.MethodGet, "/v1/directory?limit=1&search="+url.QueryEscape(search), nil, &best); len(best.Entries) != 1 || best.Entries[0].Name != want {

@@ -139,3 +139,25 @@ test('drafts outlast an edit, a panel, another space and a change of language, a
   assert.equal(await page.inputValue('textarea:focus'), 'main draft')
   assert.deepEqual([...alice.errors, ...bob.errors], [])
 })
+
+test('Enter before the suggestions arrive chooses only the owner of an address', { timeout }, async () => {
+  const { page } = bob
+  /** Both events fall within one task, so no search can end between them. @param {string} text */
+  const typeAndEnter = (text) => page.locator('#msg-people').evaluate(async (input, value) => {
+    Object.assign(input, { value }).dispatchEvent(new InputEvent('input', { bubbles: true }))
+    await Promise.resolve() // the field renders
+    const options = document.querySelectorAll('dialog [role=option]').length
+    return { options, submits: input.dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter', bubbles: true, cancelable: true })) }
+  }, text)
+  await bob.click('new-conversation')
+  await bob.click('new-group', page.locator('.menu'))
+  for (const text of ['Alice Moreau', alice.email.slice(0, -1)]) {
+    assert.deepEqual(await typeAndEnter(text), { options: 0, submits: false })
+    await bob.see('dialog [role=option]', 'Alice Moreau')
+    await awaitFrames(bob)
+    assert.equal(await page.locator('dialog .msg-chip').count(), 0)
+  }
+  assert.deepEqual(await typeAndEnter(alice.email), { options: 0, submits: false })
+  await bob.see('dialog .msg-chip', 'Alice Moreau')
+  assert.equal(await page.inputValue('#msg-people'), '')
+})

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { matchesQuery, omitMatches, sortMatches, suggestMentions } from './namesearch';
+import { matchesQuery, omitMatches, rankName, ranks, sortMatches, suggestMentions } from './namesearch';
 
 const people = [
   ['adrian.young', 'Adrian Young'], ['a1', 'Ianthe Davis'], ['ian.young', 'Ian Young'], ['e0', 'Jose Garcia'], ['e1', 'José García'],
@@ -33,4 +33,13 @@ test.each(['高橋', '高橋 ', '高橋\u3000', '高橋 健', '高橋健'])('the
 
 test.each(['髙橋 健 ', 'Ian Young ', 'Ian i', 'Mary e'])('the text has gone on after the mention "%s"', (query) => {
   expect(suggestMentions(people, query)).toEqual([]);
+});
+
+test.each([
+  ['oneil', "Pat O'Neil", ranks.words], ['pat oneil', 'Pat O’Neil', ranks.folded], ['pat o neil', 'Pat OʼNeil', ranks.folded], ["o'neil", 'Pat ONeil', ranks.words],
+  ['smithjones', 'Ann Smith-Jones', ranks.words], ['ann jones', 'Ann Smith‑Jones', ranks.words], ['jean-pierre', 'Jean Pierre Roy', ranks.substrings],
+  ['jr ewing', 'J.R. Ewing', ranks.folded], ['st. john', 'Ava St John', ranks.words],
+  ['t-sato', 'Taro Sato', ranks.none], ['-', 'Taro Sato', ranks.none], ['1.2', 'Room 12', ranks.none], ['a.b@x.org', 'ab@x.org', ranks.none],
+])('"%s" has for %s the rank %d', (query, name, rank) => {
+  expect(rankName({ name }, query)).toBe(rank);
 });

@@ -27,7 +27,22 @@ function pairWords(words: readonly string[], wanted: readonly string[], matches:
 /** A whole address is not found inside a longer one, which is someone else's. */
 const matchesAddress = (address: string, word: string): boolean => (/^[^@]+@.*\./.test(word) ? address.startsWith(word) : address.includes(word));
 
-export function rankName({ name, email = '' }: Named, query: string): number {
+/** Apostrophes, hyphens and dots, unless they are part of a number. */
+const joiners = /['\u2018\u2019\u02bb\u02bc\u2010\u2013.-]+(\D|$)/g;
+
+/** O'Neil is also found as "oneil" and "o neil", and Jean Pierre as "Jean-Pierre". An address must match as typed. */
+export function rankName(named: Named, query: string): number {
+  const typed = rankSpelling(named, query);
+  const [name, text] = [named.name.normalize('NFKC'), query.normalize('NFKC')];
+  if (text.includes('@') || `${name} ${text}`.search(joiners) < 0 || splitWords(text.replace(joiners, '$1')).length === 0) return typed;
+  const rankWith = (gap: string): number => rankSpelling({ name: name.replace(joiners, `${gap}$1`) }, text.replace(joiners, `${gap}$1`));
+  let split = rankWith(' ');
+  // The query may begin an address, as in "t-sato". Its parts must then be whole words, and come last.
+  if (text.search(joiners) >= 0) split = split <= ranks.words ? ranks.substrings : ranks.none;
+  return Math.min(typed, Math.max(ranks.folded, Math.min(rankWith(''), split)));
+}
+
+function rankSpelling({ name, email = '' }: Named, query: string): number {
   const wanted = splitWords(query);
   if (wanted.length === 0) return ranks.substrings;
   const [words, address] = [splitWords(name), foldSpelling(email)];

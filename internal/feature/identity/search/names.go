@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/format/spelling"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -27,10 +28,16 @@ const (
 // firstUnspaced begins the scripts in which a name is written with and without spaces: Han, kana and Hangul.
 const firstUnspaced = 0x2e80
 
+// joiners are the apostrophes, hyphens and dots that people type in a name or leave out.
+const joiners = "'\u2018\u2019\u02bb\u02bc\u2010\u2013.-"
+
+// joinerPattern spares those that are part of a number.
+var joinerPattern = lazyregexp.New(`[` + joiners + `]+(\D|$)`)
+
 // MatchName and MatchAccount select the rows that may match a Query, and take one and two arguments of its Pattern.
 // SQL cannot fold, so every name that is not ASCII passes. The index id_account_search covers MatchAccount.
 const (
-	MatchName    = `(lower(name) LIKE ? ESCAPE '\' OR length(lower(name)) <> octet_length(lower(name)))`
+	MatchName    = `(replace(replace(replace(lower(name), '''', ''), '-', ''), '.', '') LIKE ? ESCAPE '\' OR length(lower(name)) <> octet_length(lower(name)))`
 	MatchAccount = `(email LIKE ? ESCAPE '\' OR length(email) <> octet_length(email) OR ` + MatchName + `)`
 )
 
@@ -39,6 +46,12 @@ type Query struct {
 	// Pattern is the argument of MatchName and MatchAccount.
 	Pattern string
 
+	phrase
+	joined, split phrase // without joiners, and with spaces in their place; empty for an address
+}
+
+// phrase is one spelling of a query.
+type phrase struct {
 	typed string
 	words []string // folded, and longest first
 	whole string
@@ -46,12 +59,28 @@ type Query struct {
 
 // ParseQuery accepts any text. One without words matches every name.
 func ParseQuery(text string) Query {
-	q := Query{Pattern: "%", typed: strings.ToLower(norm.NFKC.String(strings.TrimSpace(text))), words: splitWords(text)}
-	if q.whole = joinWords(q.words); len(q.words) > 0 {
-		slices.SortStableFunc(q.words, func(a, b string) int { return len(b) - len(a) })
-		q.Pattern = ToSubstringPattern(q.words[0])
+	q := Query{Pattern: "%", phrase: parsePhrase(text)}
+	if !strings.Contains(q.typed, "@") {
+		q.joined, q.split = parsePhrase(replaceJoiners(text, "")), parsePhrase(replaceJoiners(text, " "))
+	}
+	// Every spelling contains the parts between the joiners.
+	if parts := strings.FieldsFunc(strings.Join(q.words, "-"), func(r rune) bool { return strings.ContainsRune(joiners, r) }); len(parts) > 0 {
+		q.Pattern = ToSubstringPattern(slices.MinFunc(parts, compareLongestFirst))
 	}
 	return q
+}
+
+func parsePhrase(text string) phrase {
+	p := phrase{typed: strings.ToLower(norm.NFKC.String(strings.TrimSpace(text))), words: splitWords(text)}
+	p.whole = joinWords(p.words)
+	slices.SortStableFunc(p.words, compareLongestFirst)
+	return p
+}
+
+func compareLongestFirst(a, b string) int { return len(b) - len(a) }
+
+func replaceJoiners(text, gap string) string {
+	return joinerPattern().ReplaceAllString(norm.NFKC.String(text), gap+"$1")
 }
 
 // Address returns the text as an account's address would be stored.
@@ -72,7 +101,23 @@ func joinWords(words []string) (text string) {
 	return text
 }
 
+// rank also finds O'Neil as "oneil" and "o neil", and Jean Pierre as "Jean-Pierre". An address must match as typed.
 func (q Query) rank(name, email string) int {
+	typed, hasJoiners := q.rankSpelling(name, email), q.joined.typed != q.typed
+	if len(q.joined.words) == 0 || !hasJoiners && !strings.ContainsAny(norm.NFKC.String(name), joiners) {
+		return typed
+	}
+	split := q.split.rankSpelling(replaceJoiners(name, " "), "")
+	// The query may begin an address, as in "t-sato". Its parts must then be whole words, and come last.
+	if hasJoiners && split <= rankWords {
+		split = rankSubstrings
+	} else if hasJoiners {
+		split = rankNone
+	}
+	return min(typed, max(rankFolded, min(q.joined.rankSpelling(replaceJoiners(name, ""), ""), split)))
+}
+
+func (q phrase) rankSpelling(name, email string) int {
 	if len(q.words) == 0 {
 		return rankSubstrings
 	}
@@ -106,7 +151,7 @@ func matchesAddress(address, word string) bool {
 }
 
 // pairWords reports whether each word of the query has a word of its own.
-func (q Query) pairWords(words []string, matches func(word, wanted string) bool) bool {
+func (q phrase) pairWords(words []string, matches func(word, wanted string) bool) bool {
 	words = slices.Clone(words)
 	for _, wanted := range q.words {
 		i := slices.IndexFunc(words, func(word string) bool { return matches(word, wanted) })
