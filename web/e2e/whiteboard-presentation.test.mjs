@@ -14,6 +14,7 @@ test('a screen share ends the presentation', { timeout: 240_000 }, async (t) => 
   await press(ann, 'board-present')
   await ben.meets('.board-presenter', 'Ann is presenting')
   await press(ben, 'screen')
+  await Promise.all([ann, ben].map((person) => person.meets('.notice', 'A screen share has ended the whiteboard presentation')))
   await ann.page.waitForSelector('[data-action=board-present]')
   await ben.page.waitForSelector('.wb', { state: 'detached' })
 })

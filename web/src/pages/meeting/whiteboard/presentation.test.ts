@@ -4,7 +4,7 @@ import { Presentation } from './presentation';
 
 const listeners = new Map<string, ChannelListener>();
 
-function joinRoom(sender: string): Presentation {
+function joinRoom(sender: string, onScreenShare = (): void => undefined): Presentation {
   const channel: Pick<Channel, 'subscribe' | 'write'> = {
     subscribe(listener) {
       listeners.set(sender, listener);
@@ -15,7 +15,7 @@ function joinRoom(sender: string): Presentation {
       for (const [name, listener] of listeners) if (name !== sender) listener.receiveEntries(entries, transient);
     },
   };
-  return new Presentation(channel as Channel, (participant) => participant !== 'guest');
+  return new Presentation(channel as Channel, (participant) => participant !== 'guest', onScreenShare);
 }
 
 beforeEach(() => void vi.useFakeTimers());
@@ -35,4 +35,14 @@ test('another host takes over, a lost presenter times out, and a guest is ignore
   expect(await listPresenters()).toEqual([undefined, undefined]);
   guest.start(() => [0, 0, 800, 600]);
   expect(await listPresenters()).toEqual([undefined, '']);
+});
+
+test.each([[undefined, []], ['screen', ['ann', 'ben']]] as const)('an end with the reason %s is announced to %j', async (reason, expected) => {
+  const told: string[] = [];
+  const room = ['ann', 'ben'].map((name) => joinRoom(name, () => void told.push(name)));
+  room[0]!.start(() => [0, 0, 800, 600]);
+  await vi.advanceTimersByTimeAsync(0);
+  for (const presentation of room) presentation.stop(reason);
+  await vi.advanceTimersByTimeAsync(0);
+  expect([told, room.map((presentation) => presentation.get())]).toEqual([expected, [null, null]]);
 });

@@ -3,7 +3,7 @@
 
 import type { Channel, Incoming } from '../../../lib/whiteboard/channel';
 import { createId, isCoordinates } from '../../../lib/whiteboard/element';
-import type { Box } from '../../../lib/whiteboard/element';
+import type { Box, Fields } from '../../../lib/whiteboard/element';
 import { Signal } from '../../../ui/signal';
 
 const element = 'presentation';
@@ -22,13 +22,16 @@ export interface Presented {
 export class Presentation extends Signal<Presented | null> {
   readonly close: () => void;
   private readonly channel: Channel;
+  private readonly onScreenShare: () => void;
   /** The presentations that are over, whose entries may still be on their way. */
   private readonly ended = new Set<string>();
   private timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(channel: Channel, isHost: (participant: string) => boolean) {
+  /** `onScreenShare` is called for every participant when a screen share has ended a presentation. */
+  constructor(channel: Channel, isHost: (participant: string) => boolean, onScreenShare: () => void) {
     super(null);
     this.channel = channel;
+    this.onScreenShare = onScreenShare;
     const unsubscribe = channel.subscribe({
       refresh: () => undefined,
       receiveEntries: ([entry], transient) => {
@@ -48,22 +51,23 @@ export class Presentation extends Signal<Presented | null> {
     let area: Box | null = null;
     const repeatEntry = (): void => {
       area = measureArea() ?? area;
-      this.sendEntry(id, area);
+      this.sendEntry(id, { area });
       this.timer = setTimeout(repeatEntry, repeatMs);
     };
     repeatEntry();
   }
 
   /** Ends the user's own presentation, if there is one. */
-  stop(): void {
+  stop(reason?: 'screen'): void {
     const current = this.get();
     if (current?.presenter !== '') return;
     this.replaceCurrent(null);
-    this.sendEntry(current.id, null);
+    this.sendEntry(current.id, { area: null, ...reason && { reason } });
+    if (reason) this.onScreenShare();
   }
 
-  private sendEntry(id: string, area: Box | null): void {
-    this.channel.write([{ id, element, replaces: [], content: { area } }], true).catch(() => undefined); // the next entry, or the timeout, makes up for it
+  private sendEntry(id: string, content: Fields): void {
+    this.channel.write([{ id, element, replaces: [], content }], true).catch(() => undefined); // the next entry, or the timeout, makes up for it
   }
 
   private async receiveEntry({ id, sender, open }: Incoming): Promise<void> {
@@ -76,6 +80,7 @@ export class Presentation extends Signal<Presented | null> {
       this.timer = setTimeout(() => this.set(null), lifetimeMs);
     } else if (id === this.get()?.id) {
       this.replaceCurrent(null);
+      if (fields['reason'] === 'screen') this.onScreenShare();
     }
   }
 

@@ -37,7 +37,7 @@ function useHasContent({ app: { room }, state: { breakout, link, me } }: ViewPro
 /** A whiteboard that a presentation has opened closes with it, unless the user is working in it. A new screen share ends the presentation. */
 function usePresentation({ app, state: { breakout, people, me, own } }: ViewProps): Presentation {
   const isHost = (participant: string): boolean => app.state.people.some(({ id, role }) => id === participant && role === 'host');
-  const presentation = useMemo(() => new Presentation(new MeetingChannel(app.room, app.store), isHost), [breakout]);
+  const presentation = useMemo(() => new Presentation(new MeetingChannel(app.room, app.store), isHost, () => app.notice(t('board.endedByScreen'))), [breakout]);
   useLayoutEffect(() => presentation.close, [presentation]);
   const id = useStore(presentation, (current) => current?.id);
   const hasOpened = useRef(false);
@@ -49,7 +49,7 @@ function usePresentation({ app, state: { breakout, people, me, own } }: ViewProp
   const isScreenShared = (own.screen.on && own.screen.track !== '' && !isBoardShared.get())
     || people.some(({ id, tracks }) => id !== me && tracks.some(({ source }) => source === 'screen'));
   useLayoutEffect(() => {
-    if (isScreenShared) presentation.stop();
+    if (isScreenShared) presentation.stop('screen');
   }, [isScreenShared]);
   return presentation;
 }

@@ -8,6 +8,7 @@ export default {
   'board.presentingUnrecorded': 'Everyone follows your view, but it is not in the recording.',
   'board.stopPresenting': 'Stop presenting',
   'board.presentedBy': '{name} is presenting the whiteboard.',
+  'board.endedByScreen': 'A screen share has ended the whiteboard presentation.',
   'board.new': 'New whiteboard',
   'board.name': 'Name',
   'board.create': 'Create',

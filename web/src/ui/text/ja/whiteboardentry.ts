@@ -10,6 +10,7 @@ export default {
   'board.presentingUnrecorded': '全員があなたの表示範囲を見ていますが、録画には含まれません。',
   'board.stopPresenting': '発表を終了',
   'board.presentedBy': '{name} さんがホワイトボードで発表しています。',
+  'board.endedByScreen': '画面共有が始まったため、ホワイトボードの発表を終了しました。',
   'board.new': '新しいホワイトボード',
   'board.name': '名前',
   'board.create': '作成',
