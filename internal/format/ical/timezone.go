@@ -29,19 +29,47 @@ func describeTimes(e Event) [][2]string {
 }
 
 // describeZone returns the VTIMEZONE (RFC 5545 §3.6.5) that a recurring event refers to, with one
-// observance for each offset in effect during the series.
+// observance for each offset in effect during the series. For a series without an end, two recurring
+// observances describe the zone's yearly rule. A zone that has none is described for listedYears.
 func describeZone(e Event) [][2]string {
 	r := e.Recurrence
 	if r.Rule == "" {
 		return nil
 	}
 	const margin = 48 * time.Hour
-	const zoneYears = 10 // for a series without an end
-	at, end := e.Start.Add(-margin).In(r.Zone), r.Last.Add(e.End.Sub(e.Start)+margin)
-	if horizon := time.Date(max(e.Start.Year(), e.Stamp.Year())+zoneYears, 1, 1, 0, 0, 0, 0, time.UTC); end.After(horizon) {
-		end = horizon
+	start, end := e.Start.Add(-margin).In(r.Zone), r.Last.Add(e.End.Sub(e.Start)+margin)
+	horizon := time.Date(max(e.Start.Year(), e.Stamp.Year())+listedYears, 1, 1, 0, 0, 0, 0, time.UTC)
+	var observances []observance
+	if end.After(horizon) {
+		observances = listEndlessObservances(start, horizon)
+	} else {
+		observances = listObservances(start, end)
 	}
-	lines := append([][2]string{{"BEGIN", "VTIMEZONE"}, {"TZID", r.Zone.String()}}, describeObservance(at, at)...)
+	lines := append([][2]string{{"BEGIN", "VTIMEZONE"}, {"TZID", r.Zone.String()}}, newObservance(start, start).describe()...)
+	for _, o := range observances {
+		lines = append(lines, o.describe()...)
+	}
+	return append(lines, [2]string{"END", "VTIMEZONE"})
+}
+
+// observance is a change of a zone's offset.
+type observance struct {
+	onset          time.Time // in the offset before the change
+	kind, from, to string
+	rule           string // the value of RRULE, if it repeats
+}
+
+// newObservance returns the change, at onset, from the offset in effect at before.
+func newObservance(before, onset time.Time) observance {
+	o := observance{onset: onset.In(time.FixedZone(before.Zone())), kind: "STANDARD", from: formatOffset(before), to: formatOffset(onset)}
+	if onset.IsDST() {
+		o.kind = "DAYLIGHT"
+	}
+	return o
+}
+
+// listObservances returns each change in the zone of at, from then until end.
+func listObservances(at, end time.Time) (observances []observance) {
 	for at.Before(end) {
 		_, next := at.ZoneBounds()
 		if next.IsZero() {
@@ -51,26 +79,19 @@ func describeZone(e Event) [][2]string {
 			next = at.Add(24 * time.Hour)
 		}
 		if next.Before(end) && formatOffset(next) != formatOffset(at) {
-			lines = append(lines, describeObservance(at, next)...)
+			observances = append(observances, newObservance(at, next))
 		}
 		at = next
 	}
-	return append(lines, [2]string{"END", "VTIMEZONE"})
+	return observances
 }
 
-// describeObservance describes the change, at onset, from the offset in effect at before.
-func describeObservance(before, onset time.Time) [][2]string {
-	kind := "STANDARD"
-	if onset.IsDST() {
-		kind = "DAYLIGHT"
+func (o observance) describe() [][2]string {
+	lines := [][2]string{{"BEGIN", o.kind}, {"DTSTART", o.onset.Format(localLayout)}}
+	if o.rule != "" {
+		lines = append(lines, [2]string{"RRULE", o.rule})
 	}
-	return [][2]string{
-		{"BEGIN", kind},
-		{"DTSTART", onset.In(time.FixedZone(before.Zone())).Format(localLayout)},
-		{"TZOFFSETFROM", formatOffset(before)},
-		{"TZOFFSETTO", formatOffset(onset)},
-		{"END", kind},
-	}
+	return append(lines, [][2]string{{"TZOFFSETFROM", o.from}, {"TZOFFSETTO", o.to}, {"END", o.kind}}...)
 }
 
 func formatOffset(t time.Time) string { return t.Format("-0700") }
