@@ -45,7 +45,7 @@ type StoredRecording struct {
 	Room       string              `json:"room"`
 	Started    time.Time           `json:"started"`
 	Seconds    float64             `json:"seconds"`
-	Bytes      int64               `json:"bytes" doc:"Size of the tracks."`
+	Bytes      int64               `json:"bytes" doc:"Size of the tracks, or of the video once they are deleted."`
 	Running    bool                `json:"running"`
 	Encrypted  bool                `json:"encrypted" doc:"At least one track is end-to-end encrypted or unreadable."`
 	Incomplete bool                `json:"incomplete" doc:"A part was deleted or is on an unreachable node."`
@@ -55,6 +55,7 @@ type StoredRecording struct {
 	Title      string              `json:"title,omitempty" doc:"Only in lists, and never for an encrypted recording."`
 	Lost       uint64              `json:"lost,omitempty" doc:"Packets that are missing from the tracks: lost on the network, dropped under overload, or not written."`
 
+	TracksDeleted  bool                `json:"tracksDeleted,omitempty" doc:"After recording.tracks_keep_days. The archive has the video in their place."`
 	EncryptedVideo EncryptedVideoState `json:"encryptedVideo,omitzero" doc:"The video that the recording connector makes for the owner. The admin API does not serve it."`
 }
 

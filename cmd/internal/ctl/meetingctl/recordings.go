@@ -102,6 +102,9 @@ func (v recordingDownload) Run(c *ctl.Client) error {
 	if r.Encrypted && format == admin.RecordingVideo {
 		fmt.Fprintln(c.Stderr, "warning: the video lacks the tracks that are encrypted or unreadable")
 	}
+	if r.TracksDeleted && format != admin.RecordingVideo {
+		fmt.Fprintln(c.Stderr, "warning: the tracks were deleted after recording.tracks_keep_days; the archive has the video in their place")
+	}
 	if r.Incomplete {
 		fmt.Fprintln(c.Stderr, "warning: a part of the recording was deleted or is on an unreachable node")
 	}

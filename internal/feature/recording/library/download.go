@@ -9,7 +9,6 @@ import (
 	"mime"
 	"net/http"
 	"path"
-	"slices"
 	"strconv"
 
 	"github.com/sotto-edge/sotto/control/admin"
@@ -119,7 +118,7 @@ func (d download) writeArchive(ctx context.Context, w io.Writer) error {
 			return err
 		})
 	}
-	if err == nil && slices.ContainsFunc(d.chain, func(p Part) bool { return p.TracksDeleted }) {
+	if err == nil && d.chain.lacksTracks() {
 		err = d.addRemainingVideo(ctx, add)
 	}
 	if err != nil {

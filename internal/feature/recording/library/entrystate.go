@@ -29,9 +29,9 @@ func (r stateResolver) resolveState(tx *store.Tx, e catalog.Entry) (catalog.Entr
 }
 
 // findEncryptedVideos returns the states that the owners see, by recording.
-func (r stateResolver) findEncryptedVideos(tx *store.Tx, dirs []catalog.Directory) (map[string]admin.EncryptedVideoState, error) {
+func (r stateResolver) findEncryptedVideos(tx *store.Tx, dirs []catalog.Directory) (map[string]encryptedVideo, error) {
 	entries, err := catalog.FindEntries(tx, dirs)
-	videos := map[string]admin.EncryptedVideoState{}
+	videos := map[string]encryptedVideo{}
 	for recording, e := range entries {
 		if e.ID == "" {
 			continue
@@ -39,7 +39,7 @@ func (r stateResolver) findEncryptedVideos(tx *store.Tx, dirs []catalog.Director
 		if e, err = r.resolveState(tx, e); err != nil {
 			return nil, err
 		}
-		videos[recording] = admin.EncryptedVideoState{State: e.State, Reason: e.Reason}
+		videos[recording] = encryptedVideo{admin.EncryptedVideoState{State: e.State, Reason: e.Reason}, e.Bytes}
 	}
 	return videos, err
 }

@@ -199,7 +199,7 @@ func (l *Library) listParts(ctx context.Context, rooms []string) ([]Part, error)
 		parts = append(parts, slices.DeleteFunc(others, func(p Part) bool { return !validID().MatchString(p.ID) })...)
 	}
 	var registered []catalog.Directory
-	var videos map[string]admin.EncryptedVideoState
+	var videos map[string]encryptedVideo
 	if err := l.view(ctx, func(tx *store.Tx) (err error) {
 		if registered, err = catalog.ListDirectories(tx, rooms); err == nil {
 			videos, err = l.states.findEncryptedVideos(tx, registered)
@@ -291,7 +291,7 @@ func (c chain) describe() admin.StoredRecording {
 		ID: first.ID, Room: first.Room, Started: first.Started, Running: last.Running, Encrypted: c.isEncrypted(),
 		Seconds:    max(0, last.Started.Sub(first.Started)+last.Duration).Seconds(),
 		Incomplete: first.Continues != "" || last.Moved,
-		Video:      admin.RecordingVideoState(video), EncryptedVideo: first.encryptedVideo, Owner: first.owner,
+		Video:      admin.RecordingVideoState(video), EncryptedVideo: first.encryptedVideo.EncryptedVideoState, Owner: first.owner,
 	}
 	for _, p := range c {
 		part := admin.RecordingPart{ID: p.ID, Node: p.Node}
@@ -299,6 +299,9 @@ func (c chain) describe() admin.StoredRecording {
 			part.Node, part.InBucket = "", true
 		}
 		r.Bytes, r.Lost, r.Parts = r.Bytes+p.Bytes, r.Lost+p.Lost, append(r.Parts, part)
+	}
+	if r.TracksDeleted = c.lacksTracks(); r.TracksDeleted {
+		r.Bytes = video.Bytes + first.encryptedVideo.bytes
 	}
 	return r
 }

@@ -45,7 +45,13 @@ type Part struct {
 	startedBy string // participant ID, from the manifest
 	owner     string // account ID, from the catalog
 
-	encryptedVideo admin.EncryptedVideoState // zero if the recording has no entry in the catalog
+	encryptedVideo encryptedVideo // zero if the recording has no entry in the catalog
+}
+
+// encryptedVideo is the video that a connector makes for a recording's owner.
+type encryptedVideo struct {
+	admin.EncryptedVideoState
+	bytes int64
 }
 
 // Video is the state of a recording's MP4 file.

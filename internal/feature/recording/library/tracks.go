@@ -40,6 +40,10 @@ func hasFile(dir, name string) bool {
 // HasTracks reports whether the retention has left the tracks in a part's directory.
 func HasTracks(dir string) bool { return !hasFile(dir, tracksMarker) }
 
+func (c chain) lacksTracks() bool {
+	return slices.ContainsFunc(c, func(p Part) bool { return p.TracksDeleted })
+}
+
 // FindRemainingVideos returns the video files of a recording whose tracks were deleted, given the
 // directories of its parts. ok is false if it has its tracks.
 func FindRemainingVideos(parts []string) (plain string, encrypted []string, ok bool) {

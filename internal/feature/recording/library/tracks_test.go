@@ -38,14 +38,20 @@ func (n *testNode) expectTracks(number int, want bool) {
 	w := httptest.NewRecorder()
 	must.Get(n.OpenDownload(c.Context(), formatID(number), "archive"))(c).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil))
 	var names []string
-	for _, f := range must.Get(zip.NewReader(bytes.NewReader(w.Body.Bytes()), int64(w.Body.Len())))(c).File {
-		names = append(names, f.Name)
-	}
+	var videoBytes int64
 	isVideo := func(name string) bool {
 		return strings.HasSuffix(name, encryptedVideoName) || strings.HasSuffix(name, ".mp4")
 	}
+	for _, f := range must.Get(zip.NewReader(bytes.NewReader(w.Body.Bytes()), int64(w.Body.Len())))(c).File {
+		if names = append(names, f.Name); isVideo(f.Name) {
+			videoBytes = f.FileInfo().Size()
+		}
+	}
 	if slices.ContainsFunc(names, isTrackFile) != want || slices.ContainsFunc(names, isVideo) == want || !slices.Contains(names, formatID(number)+"/manifest.json") {
 		c.Fatalf("the archive has %q; want tracks: %t", names, want)
+	}
+	if r := must.Get(n.FindRecording(c.Context(), formatID(number)))(c); r.TracksDeleted == want || !want && r.Bytes != videoBytes {
+		c.Errorf("listed with %d bytes and tracksDeleted %t; the archive's video has %d bytes", r.Bytes, r.TracksDeleted, videoBytes)
 	}
 }
 

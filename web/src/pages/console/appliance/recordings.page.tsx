@@ -16,11 +16,12 @@ type Recording = Admin['StoredRecording'];
 const limit = 500;
 const stateTones = { none: 'neutral', preparing: 'warning', ready: 'good', failed: 'danger', unavailable: 'neutral' } as const;
 
-function RecordingState({ recording: { video: { state, reason }, incomplete } }: { recording: Recording }): VNode {
+function RecordingState({ recording: { video: { state, reason }, incomplete, tracksDeleted } }: { recording: Recording }): VNode {
   return (
     <div class="row">
       <Badge tone={stateTones[state]}>{reason ? t(`reason.${reason}`) : t.value('state', state)}</Badge>
       {incomplete && <Badge tone="warning">{t('incomplete')}</Badge>}
+      {tracksDeleted && <Badge tone="neutral">{t('tracksDeleted')}</Badge>}
     </div>
   );
 }
@@ -32,13 +33,13 @@ function deleteRecording(id: string, started: string): void {
   });
 }
 
-function Actions({ recording: { id, started, running, video: { state } } }: { recording: Recording }): VNode {
+function Actions({ recording: { id, started, running, tracksDeleted, video: { state } } }: { recording: Recording }): VNode {
   const request = { path: { id } };
   return (
     <>
       {(state === 'none' || state === 'failed') && <Button small action="prepare" onClick={() => api.post('/admin/v1/recordings/{id}/video', request)}>{t('prepare')}</Button>}
       {state === 'ready' && <Button small action="video" onClick={() => download(id, '/admin/v1/recordings/{id}/video', request)}>{t('video')}</Button>}
-      {!running && <Button small action="archive" onClick={() => download(id, '/admin/v1/recordings/{id}/archive', request)}>{t('archive')}</Button>}
+      {!running && <Button small action="archive" onClick={() => download(id, '/admin/v1/recordings/{id}/archive', request)}>{t(tracksDeleted ? 'remaining' : 'archive')}</Button>}
       {!running && hasPermission('recordings:delete') && <Button small action="delete" onClick={() => deleteRecording(id, started)}>{t('delete')}</Button>}
     </>
   );

@@ -16,6 +16,8 @@ export interface Recording {
   /** At least one track is encrypted or unreadable. */
   encrypted: boolean;
   incomplete: boolean;
+  /** The archive has the video in place of the tracks. */
+  tracksDeleted?: boolean;
   video: {
     state: 'none' | 'preparing' | 'ready' | 'failed' | 'unavailable';
     reason?: 'running' | 'encrypted' | 'empty' | 'no_ffmpeg' | 'no_space' | 'error';

@@ -31,7 +31,9 @@ export function RecordingRow({ list, recording }: Props): VNode {
       <p class="help" role="status" hidden={!note}>{note}</p>
       <div class="row">
         {video.state !== 'unavailable' && <VideoActions list={list} recording={recording} />}
-        {mayExport() && !running && archiveUrl && <Button small action="download-tracks" onClick={() => list.downloadFile(archiveUrl)}>{t('recordings.tracks')}</Button>}
+        {mayExport() && !running && archiveUrl && (
+          <Button small action="download-tracks" onClick={() => list.downloadFile(archiveUrl)}>{t(recording.tracksDeleted ? 'recordings.remaining' : 'recordings.tracks')}</Button>
+        )}
         {owned && <OwnerActions list={list} recording={recording} />}
         {sharedBy && <DialogButton action="leave-recording" label={t('library.leave')}><RemoveSharedDialog list={list} id={id} title={title} /></DialogButton>}
       </div>

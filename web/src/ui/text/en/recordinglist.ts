@@ -4,6 +4,7 @@ export default {
   'recordings.partial': 'A server is unreachable, so some recordings may be missing.',
   'recordings.details': '{duration} · {size} MB',
   'recordings.video': 'Download video',
+  'recordings.remaining': 'Video and other files (ZIP)',
   'recordings.tracks': 'Separate tracks (ZIP)',
   'recordings.preparing': 'Preparing…',
   'recordings.wait': 'The server is making the video. This can take as long as the recording, and continues if you leave.',

@@ -6,6 +6,7 @@ export default {
   'recordings.partial': '接続できないサーバーがあるため、一部の録画が表示されていない可能性があります。',
   'recordings.details': '{duration} · {size} MB',
   'recordings.video': '動画をダウンロード',
+  'recordings.remaining': '動画と関連ファイル（ZIP）',
   'recordings.tracks': '個別のトラック（ZIP）',
   'recordings.preparing': '作成中…',
   'recordings.wait': 'サーバーで動画を作成しています。録画と同じくらいの時間がかかることがあります。ページを閉じても作成は続きます。',

@@ -12,6 +12,8 @@ export default {
   duration: 'Duration',
   size: 'Size',
   incomplete: 'Incomplete',
+  tracksDeleted: 'Tracks deleted',
+  remaining: 'Download ZIP',
   archive: 'Download tracks',
   video: 'Download video',
   prepare: 'Create video',

@@ -14,6 +14,8 @@ export default {
   duration: '長さ',
   size: 'サイズ',
   incomplete: '一部欠落',
+  tracksDeleted: 'トラック削除済み',
+  remaining: 'ZIP をダウンロード',
   archive: 'トラックをダウンロード',
   video: '動画をダウンロード',
   prepare: '動画を作成',
