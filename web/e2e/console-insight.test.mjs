@@ -13,7 +13,7 @@ let claimCode
 let bob
 
 before(async () => {
-  lab = await ConsoleLab.start({ claim: false })
+  lab = await ConsoleLab.start({ claim: false, config: 'messaging.files_total_quota_bytes = 2_000_000_000\n' })
   await lab.browser.close()
   lab.browser = await chromium({ devices: 1, more: ['--ignore-certificate-errors'] })
   claimCode = await lab.claimCode()
@@ -108,6 +108,9 @@ test('storage use is shown by kind and by space', options, async () => {
   await ui.see('.stats div', /Messages \(2\)/)
   await ui.row('Bob Tanaka')
   await ui.row(/Data directory.*%/)
+  await ui.row(/Meeting history.*30 days.*history\.keep_days/)
+  await ui.row(/Usage reports.*Forever.*activity\.usage_keep_days/)
+  await ui.row(/Files of messages.*2\sGB.*files_total_quota_bytes.*%.*3,650 days/)
   await reviewOnBothScreens('storage')
 })
 

@@ -32,7 +32,7 @@ func (a *Appliance) addInsight(api *API) (err error) {
 	storage := insight.New(insight.Config{
 		Node: node, DataDir: a.DataDir, RecordingDir: datadir.Recordings(a.DataDir, a.Settings.Recording.Directory), Logs: a.Options.recentLogs,
 		Services: a.Services, Database: c.Database, Recordings: api.RecordingLibrary, SumVideos: api.SumVideos, Routing: a.Routing,
-		Limited: api.LimitedStores, Log: a.Log, Metrics: a.Metrics,
+		Settings: a.settings.Current, Limited: api.LimitedStores, Log: a.Log, Metrics: a.Metrics,
 	})
 	a.Add(storage.Parts)
 	api.Sources.Insight = storage

@@ -41,6 +41,8 @@ type StoreUse struct {
 	Name       string `json:"name"`
 	Bytes      int64  `json:"bytes"`
 	LimitBytes int64  `json:"limitBytes,omitempty" doc:"The size at which it refuses writes."`
+
+	KeepDays map[string]int `json:"keepDays,omitempty" doc:"Its retention periods, by configuration key."`
 }
 
 // DiskUse describes a file system of a node.

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/control/health"
@@ -35,6 +36,9 @@ type Config struct {
 	// SumVideos returns the size of the encrypted videos, which Recordings does not list.
 	SumVideos func(*store.Tx) (int64, error)
 	Routing   *member.Routing // nil on a single node
+
+	// Settings returns the current configuration.
+	Settings func() config.Config
 
 	Limited []LimitedStore
 	Log     *slog.Logger
@@ -146,7 +150,9 @@ func (s *Service) sumRecordings(ctx context.Context, use *adminops.StorageUse) e
 		return err
 	}
 	for _, r := range recordings {
-		use.RecordingBytes += r.Bytes + r.Video.Bytes
+		if use.RecordingBytes += r.Video.Bytes; !r.TracksDeleted { // or else Bytes is a video's size
+			use.RecordingBytes += r.Bytes
+		}
 	}
 	use.Recordings = len(recordings)
 	return nil

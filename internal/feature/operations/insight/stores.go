@@ -6,6 +6,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/control/health"
@@ -83,12 +84,26 @@ func (s *stores) list() []adminops.StoreUse {
 	for i, meter := range s.limited {
 		limits[s.cfg.Limited[i].Name] = meter.Get()[limitKey]
 	}
+	retentions := listRetentions(s.cfg.Settings())
 	for _, name := range growth.ListStores() {
 		if bytes, ok := sizes[name]; ok {
-			list = append(list, adminops.StoreUse{Name: name, Bytes: bytes, LimitBytes: limits[name]})
+			list = append(list, adminops.StoreUse{Name: name, Bytes: bytes, LimitBytes: limits[name], KeepDays: retentions[name]})
 		}
 	}
 	return list
+}
+
+// listRetentions returns the days by store and configuration key.
+func listRetentions(c config.Config) map[string]map[string]int {
+	return map[string]map[string]int{
+		growth.Recordings: {"recording.keep_days": c.Recording.KeepDays, "recording.tracks_keep_days": c.Recording.TracksKeepDays},
+		"history":         {"history.keep_days": c.History.KeepDays},
+		"activity":        {"activity.keep_days": c.Activity.KeepDays},
+		"usage":           {"activity.usage_keep_days": c.Activity.UsageKeepDays},
+		"identity_audit":  {"identity.audit_keep_days": c.Identity.AuditKeepDays},
+		"kms_audit":       {"kms.audit_keep_days": c.KMS.AuditKeepDays},
+		"call_records":    {"sip.cdr_keep_days": c.SIP.KeepDays},
+	}
 }
 
 func (s *stores) listFindings(disks []adminops.DiskUse) (findings []health.Fault) {

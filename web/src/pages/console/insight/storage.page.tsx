@@ -18,23 +18,50 @@ function DiskMeter({ used }: { used: number }): VNode {
   return <><meter class="insight-meter" aria-label={t('used')} value={used} low={0.8} high={0.9} optimum={0} />{formatPercent(used)}</>;
 }
 
-/** The configuration keys that shrink each store, or the kind of its bound. */
+type Store = Admin['StoreUse'];
+
+/** What bounds the stores that have no retention period in the configuration. */
 const bounds: Record<string, string> = {
-  recordings: 'recording.keep_days recording.tracks_keep_days', history: 'history.keep_days', activity: 'activity.keep_days', usage: 'activity.usage_keep_days',
-  identity_audit: 'identity.audit_keep_days', kms_audit: 'kms.audit_keep_days', call_records: 'sip.cdr_keep_days', kms_audit_archives: 'moving',
   files: 'messages', messages: 'messages', search: 'messages', whiteboards: 'messages', webhooks: 'itself', rooms: 'never', accounts: 'never', keys: 'never',
+  kms_audit_archives: 'moving',
 };
 
-function Stores({ stores }: { stores: readonly Admin['StoreUse'][] }): VNode {
-  const describeBound = (bound = '') => (bound.includes('.') ? bound.split(' ').map((key) => <div key={key}><code>{key}</code></div>) : bound ? t.value('by', bound) : missing);
+const limitKeys: Record<string, string> = { recordings: 'recording.max_bytes', files: 'messaging.files_total_quota_bytes' };
+
+function describeDays(days: number, key = ''): string {
+  if (days === 0) return t(key === 'history.keep_days' ? 'notKept' : 'forever');
+  return t(days === 1 ? 'day' : 'days', { count: formatNumber(days) });
+}
+
+function Limit({ store: { name, bytes, limitBytes } }: { store: Store }): VNode {
+  const key = limitKeys[name];
+  if (!key) return <>{missing}</>;
+  return (
+    <>
+      <NameCell name={limitBytes ? formatBytes(limitBytes) : t('unlimited')} detail={key} />
+      {limitBytes ? <div><DiskMeter used={Math.min(1, bytes / limitBytes)} /></div> : null}
+    </>
+  );
+}
+
+/** `messageDays` is undefined if the administrator may not read it. */
+function Retention({ store: { name, keepDays }, messageDays }: { store: Store; messageDays: number | undefined }): VNode {
+  const bound = bounds[name];
+  if (keepDays) return <>{Object.entries(keepDays).map(([key, days]) => <div key={key}><NameCell name={describeDays(days, key)} detail={key} /></div>)}</>;
+  if (bound === 'messages' && messageDays !== undefined) return <NameCell name={describeDays(messageDays)} detail={t('by.messages')} />;
+  return <>{bound ? t.value('by', bound) : missing}</>;
+}
+
+function Stores({ stores, showsMessages }: { stores: readonly Store[]; showsMessages: boolean }): VNode {
+  const messageDays = useQuery(async () => (showsMessages ? (await api.get('/admin/v1/messaging/settings/retention')).days : undefined)).data;
   return (
     <Card title={t('stores')} description={t('storesHint')}>
       <DataTable label={t('stores')} rows={stores.toSorted((a, b) => b.bytes - a.bytes)} rowKey={({ name }) => name} empty={missing}
         columns={[
           { header: t('what'), cell: (row) => t.value('store', row.name) },
           { header: t('size'), kind: 'number', cell: (row) => formatBytes(row.bytes) },
-          { header: t('limit'), kind: 'nowrap', cell: (row) => (row.limitBytes ? <DiskMeter used={Math.min(1, row.bytes / row.limitBytes)} /> : missing) },
-          { header: t('shrink'), cell: (row) => describeBound(bounds[row.name]) },
+          { header: t('limit'), kind: 'nowrap', cell: (row) => <Limit store={row} /> },
+          { header: t('retention'), cell: (row) => <Retention store={row} messageDays={messageDays} /> },
         ]} />
     </Card>
   );
@@ -86,7 +113,7 @@ function Storage(): VNode {
                 { header: t('size'), kind: 'number', cell: (row) => formatBytes(row.totalBytes) },
               ]} />
           </Card>
-          <Stores stores={stores} />
+          <Stores stores={stores} showsMessages={showsSpaces} />
         </>
       )}</Loaded>
       {hasFeature('accounts') && hasPermission('config:read') && (
