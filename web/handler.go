@@ -166,6 +166,10 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	header.Set("Cache-Control", "no-store") // during an upgrade the next server may have it
+	if r.URL.Path == sdkPath || isRoom(r.URL.Path, "/embed/") {
+		http.Error(w, "embedding is off: add your page's origin to server.embedders", http.StatusNotFound)
+		return
+	}
 	http.NotFound(w, r)
 }
 

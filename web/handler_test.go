@@ -314,3 +314,11 @@ func contentOf(t *testing.T, a asset) []byte {
 	}
 	return b
 }
+
+func TestEmbeddingThatIsOffNamesItsSetting(t *testing.T) {
+	for _, target := range []string{sdkPath, "/embed/abcd"} {
+		if response, text := do(t, "GET", target); response.StatusCode != 404 || !strings.Contains(text, "server.embedders") {
+			t.Errorf("GET %s: %d %q", target, response.StatusCode, text)
+		}
+	}
+}
