@@ -86,9 +86,12 @@ type decrypter struct {
 	client       *Client
 	changes      *changeLog
 	id, resource string
+	copies       reactionCopies
 }
 
-func (s *Space) newDecrypter() decrypter { return decrypter{s.client, s.changes, s.id, s.resource} }
+func (s *Space) newDecrypter() decrypter {
+	return decrypter{client: s.client, changes: s.changes, id: s.id, resource: s.resource}
+}
 
 // decrypt is decryptAll for one message.
 func (d decrypter) decrypt(ctx context.Context, m wire.Message) (Message, error) {
@@ -118,7 +121,7 @@ func (d decrypter) decryptAll(ctx context.Context, stored []wire.Message) (messa
 	return messages, nil
 }
 
-func (d decrypter) openMessage(ctx context.Context, m wire.Message) (Message, error) {
+func (d decrypter) openMessage(ctx context.Context, m wire.Message) (_ Message, err error) {
 	out := Message{
 		Space: d.id, Sequence: m.Sequence, Version: m.Version, ID: m.ID, Kind: Kind(m.Kind), Sender: m.Sender, Created: m.Created,
 		Thread: m.Thread, Replies: m.Replies, Revision: m.Revision, Deleted: m.DeletedBy != "",
@@ -143,21 +146,8 @@ func (d decrypter) openMessage(ctx context.Context, m wire.Message) (Message, er
 			out.Files, out.Webhook = decodeFiles(content.Files), (*WebhookSender)(content.Webhook)
 		}
 	}
-	for _, r := range m.Reactions {
-		var content envelope.Reactions
-		if err := d.client.keys.open(ctx, reactionsContext(d.resource, r.Sender, out), r.Content, &content); errors.Is(err, ErrUnreadable) {
-			continue
-		} else if err != nil {
-			return out, err
-		}
-		for _, emoji := range slices.Compact(slices.Sorted(slices.Values(content.Emoji))) {
-			if out.Reactions == nil {
-				out.Reactions = map[string][]string{}
-			}
-			out.Reactions[emoji] = append(out.Reactions[emoji], r.Sender)
-		}
-	}
-	return out, nil
+	out.Reactions, err = d.collectReactions(ctx, m)
+	return out, err
 }
 
 func (s *Space) messagePath(sequence int64) string {

@@ -85,6 +85,7 @@ type followed struct {
 	space *Space
 	Position
 	epoch, expired int64
+	copies         reactionCopies
 }
 
 // Watch connects to the event socket. With a nil cursor it reports what happens from now on.
@@ -155,12 +156,13 @@ func (w *Watcher) follow(state wire.Space, changed bool) {
 			position, changed = Position{state.JoinedVersion, state.JoinedSequence}, true
 			w.cursor[state.ID] = position
 		}
-		f = &followed{newSpace(w.client, state), position, state.Epoch, state.Expired}
+		f = &followed{newSpace(w.client, state), position, state.Epoch, state.Expired, reactionCopies{}}
 		w.spaces[state.ID] = f
 	}
 	if state.Version < f.Version && !state.Unreachable { // the appliance was restored from a backup, and uses the versions again
 		f.Position, changed = Position{state.Version, state.Sequence}, true
 		w.cursor[state.ID] = f.Position
+		clear(f.copies)
 	}
 	if changed || f.epoch != state.Epoch || f.expired != state.Expired {
 		f.epoch, f.expired = state.Epoch, state.Expired
@@ -263,6 +265,11 @@ func (w *Watcher) handle(ctx context.Context, e wire.Event) error {
 		w.pending = append(w.pending, &PresenceEvent{e.Account, e.State})
 	case wire.TypeSpace:
 		return w.refresh(ctx, e.Space)
+	case wire.TypeReactions:
+		if f == nil {
+			return w.refresh(ctx, e.Space)
+		}
+		return w.handleReactions(ctx, f, e)
 	case wire.TypeMessage:
 		switch {
 		case f == nil:
@@ -309,6 +316,7 @@ func (w *Watcher) catchUp(ctx context.Context, id string) error {
 		if page.ReusedFrom > 0 { // a site promotion has lost the later messages
 			f.Sequence = min(f.Sequence, page.ReusedFrom-1)
 			f.space.changes.discardCopy()
+			clear(f.copies)
 		}
 		for _, m := range page.Messages {
 			latest[m.Sequence] = m
@@ -323,7 +331,9 @@ func (w *Watcher) catchUp(ctx context.Context, id string) error {
 
 // queue reports all messages or, if the KMS cannot be asked, none.
 func (w *Watcher) queue(ctx context.Context, f *followed, messages []wire.Message, version int64) error {
-	decrypted, err := f.space.newDecrypter().decryptAll(ctx, messages)
+	d := f.space.newDecrypter()
+	d.copies = f.copies
+	decrypted, err := d.decryptAll(ctx, messages)
 	if err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ type Group struct {
 // Catalog says what bounds each table of each database. A new table needs an entry.
 var Catalog = []Group{
 	// The appliance
-	{"messages", `msg_message msg_revision msg_read msg_read_mention msg_follow msg_file msg_chunk msg_preview
+	{"messages", `msg_message msg_reaction msg_revision msg_read msg_read_mention msg_follow msg_file msg_chunk msg_preview
 		msg_call msg_call_party msg_call_author msg_expired_change`, "the retention of messages; a legal hold suspends it"},
 	{"messages", `msg_space msg_member msg_leaver msg_departure msg_listing msg_favorite msg_recovery msg_space_retention msg_group_link
 		msg_group_account msg_cursor msg_foreign_space msg_agenda msg_webhook msg_xmpp_contact`, "deleted with their space, meeting or account"},

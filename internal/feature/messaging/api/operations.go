@@ -187,4 +187,12 @@ func (s *Server) registerMessages() {
 		func(ctx context.Context, actor string, in *messageWith[wire.Replacement]) (*Body[wire.Message], error) {
 			return Reply(messages.React(ctx, actor, in.Space, in.Sequence, in.Body))
 		})
+	Register(s, Operation("list-reactions", http.MethodGet, item+"/reactions", "List the reactions that a message does not carry, as changes after a version"),
+		func(ctx context.Context, actor string, in *struct {
+			InMessage
+			After int64 `query:"after" minimum:"0"`
+		},
+		) (*Body[wire.ReactionChanges], error) {
+			return Reply(messages.ListReactions(ctx, actor, in.Space, in.Sequence, in.After))
+		})
 }

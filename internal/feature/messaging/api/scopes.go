@@ -15,7 +15,7 @@ func listScopes(operationID string) []string {
 		return []string{token.ScopeMessagesRead, token.ScopeMessagesWrite, token.ScopeMembers}
 	case "change-members": // see checkMemberScope
 		return []string{token.ScopeMembers, token.ScopeMessagesWrite}
-	case "list-messages", "get-message", "list-changes", "list-history", "get-chunk", "get-preview-page":
+	case "list-messages", "get-message", "list-changes", "list-history", "list-reactions", "get-chunk", "get-preview-page":
 		return []string{token.ScopeMessagesRead}
 	case "create-space", "set-title", "send-message", "edit-message", "delete-message", "set-reactions",
 		"start-upload", "put-chunk", "cancel-upload":

@@ -64,16 +64,26 @@ type StoredSpace struct {
 	Title  *wire.Title
 }
 
+// ReactionsRequest selects the further reactions to a message that have changed after a version.
+type ReactionsRequest struct {
+	Space           string
+	Sequence, After int64
+}
+
 // Procedures that read for eDiscovery.
 const (
-	Scan          contentlink.Procedure[ScanRequest, ScanPage]     = "compliance/scan"
-	DescribeSpace contentlink.Procedure[SpaceRequest, StoredSpace] = "compliance/space"
+	Scan          contentlink.Procedure[ScanRequest, ScanPage]                  = "compliance/scan"
+	DescribeSpace contentlink.Procedure[SpaceRequest, StoredSpace]              = "compliance/space"
+	ReadReactions contentlink.Procedure[ReactionsRequest, wire.ReactionChanges] = "compliance/reactions"
 )
 
-// RegisterScan serves Scan and DescribeSpace.
+// RegisterScan serves Scan, DescribeSpace and ReadReactions.
 func RegisterScan(router *contentlink.Router, db spaces.Database) {
 	Scan.Handle(router, contentlink.View(db, scan))
 	DescribeSpace.Handle(router, contentlink.View(db, describeSpace))
+	ReadReactions.Handle(router, contentlink.View(db, func(tx *store.Tx, r ReactionsRequest) (wire.ReactionChanges, error) {
+		return spaces.ReadReactions(tx, r.Space, r.Sequence, r.After)
+	}))
 }
 
 func scan(tx *store.Tx, r ScanRequest) (page ScanPage, err error) {

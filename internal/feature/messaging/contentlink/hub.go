@@ -101,7 +101,7 @@ func NewHub(cfg Config) *Hub {
 
 // Publish implements spaces.Publisher.
 func (h *Hub) Publish(_ []string, event wire.Event) {
-	if event.Type == wire.TypeMessage {
+	if event.Type == wire.TypeMessage || event.Type == wire.TypeReactions {
 		h.hints.send(event.Space)
 	}
 }

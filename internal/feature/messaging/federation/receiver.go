@@ -12,7 +12,7 @@ import (
 // maxBatchItems bounds the recipients, memberships, rings and typing events of one batch.
 const maxBatchItems = maxBacklogBytes / itemBytes
 
-var relayedTypes = []string{wire.TypeMessage, wire.TypeSpace, wire.TypeRead, wire.TypeTyping, wire.TypeCall, wire.TypeWhiteboard}
+var relayedTypes = []string{wire.TypeMessage, wire.TypeReactions, wire.TypeSpace, wire.TypeRead, wire.TypeTyping, wire.TypeCall, wire.TypeWhiteboard}
 
 // receiveBatch records the announced memberships, and passes the events on to the local clients.
 func (s *Service) receiveBatch(ctx context.Context, p *peer, b batch) error {
@@ -81,9 +81,10 @@ func (s *Service) deliver(ctx context.Context, p *peer, d delivery) error {
 		return err
 	}
 	in := d.Event
-	e := wire.Event{Type: in.Type, Space: in.Space, Message: in.Message, Account: in.Account, Sequence: in.Sequence, Thread: in.Thread, Whiteboard: in.Whiteboard}
+	e := wire.Event{Type: in.Type, Space: in.Space, Message: in.Message, Account: in.Account, Sequence: in.Sequence, Thread: in.Thread, Whiteboard: in.Whiteboard, Reactions: in.Reactions}
 	frame, err := json.Marshal(e)
-	if len(recipients) == 0 || !slices.Contains(relayedTypes, e.Type) || (e.Type == wire.TypeMessage) != (e.Message != nil) || err != nil || len(frame) > maxEventBytes {
+	isWellFormed := (e.Type == wire.TypeMessage) == (e.Message != nil) && (e.Type == wire.TypeReactions) == (e.Reactions != nil)
+	if len(recipients) == 0 || !slices.Contains(relayedTypes, e.Type) || !isWellFormed || err != nil || len(frame) > maxEventBytes {
 		s.refusedEvents.Add(1)
 		return nil
 	}
@@ -91,5 +92,5 @@ func (s *Service) deliver(ctx context.Context, p *peer, d delivery) error {
 	return nil
 }
 
-// maxEventBytes holds the largest message with all its reactions, and a notice about all members.
+// maxEventBytes holds the largest message with the reactions that it carries, and a notice about all members.
 const maxEventBytes = 512 << 10

@@ -78,6 +78,9 @@ func estimateBytes(d delivery) int {
 			content += len(r.Content.Data)
 		}
 	}
+	if r := d.Event.Reactions; r != nil && r.Content != nil {
+		items, content = items+2, content+len(r.Content.Data)
+	}
 	if w := d.Event.Whiteboard; w != nil {
 		for _, e := range w.Entries {
 			items, content = items+2, content+len(e.Content.Data)

@@ -11,7 +11,8 @@ import (
 )
 
 var listContributions = Domain.Query(`SELECT sequence FROM msg_message WHERE space = ? AND sequence > ? AND key_uri <> ''
-	AND (sender = ? OR reactions LIKE ? ESCAPE '\') ORDER BY sequence LIMIT ?`)
+	AND (sender = ? OR reactions LIKE ? ESCAPE '\' OR reactions_version <> 0 AND EXISTS (SELECT 1 FROM msg_reaction r
+		WHERE r.space = msg_message.space AND r.sequence = msg_message.sequence AND r.sender = ? AND r.key_uri <> '')) ORDER BY sequence LIMIT ?`)
 
 // Erasure is the result of erasing an account's content.
 type Erasure struct {
@@ -42,7 +43,7 @@ func (r *Eraser) Erase(ctx context.Context, account string) (result Erasure, err
 		for after := int64(0); ; {
 			var sequences []int64
 			if err := r.Database.View(ctx, func(tx *store.Tx) (err error) {
-				sequences, err = store.All(tx, listContributions, []any{space.id, after, account, reacted, batchSize}, scanValue[int64])
+				sequences, err = store.All(tx, listContributions, []any{space.id, after, account, reacted, account, batchSize}, scanValue[int64])
 				return err
 			}); err != nil || len(sequences) == 0 {
 				return err

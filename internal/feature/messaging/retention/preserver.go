@@ -14,6 +14,7 @@ import (
 var (
 	insertRevision  = Domain.Query(`INSERT INTO msg_revision (space, sequence, version, replaced, message) VALUES (?, ?, ?, ?, ?)`)
 	deleteRevisions = Domain.Query(`DELETE FROM msg_revision WHERE space = ? AND sequence >= ? AND sequence <= ?`)
+	deleteReactions = Domain.Query(`DELETE FROM msg_reaction WHERE space = ? AND sequence >= ? AND sequence <= ?`)
 	listRevisions   = Domain.Query(`SELECT replaced, message FROM msg_revision WHERE space = ? AND (sequence, version) > (?, ?) ORDER BY sequence, version LIMIT ?`)
 )
 
@@ -29,14 +30,14 @@ func (p *Preserver) Observe(tx *store.Tx, change spaces.Change) error {
 	if previous == nil && m.Kind == wire.Left {
 		return extendHolds(tx, change.Space, m.Accounts)
 	}
-	if previous == nil || !losesContent(*previous, m) {
+	if previous == nil || change.LostReactions == nil && !losesContent(*previous, m) {
 		return nil
 	}
 	switch held, err := IsHeld(tx, change.Space); {
 	case err != nil:
 		return err
 	case held:
-		encoded, err := json.Marshal(previous)
+		encoded, err := json.Marshal(selectPreserved(change))
 		if err != nil {
 			return err
 		}
@@ -46,6 +47,19 @@ func (p *Preserver) Observe(tx *store.Tx, change spaces.Change) error {
 		return p.removeRange(tx, change.Space.ID, m.Sequence, m.Sequence)
 	}
 	return nil
+}
+
+// selectPreserved returns the previous state. If only reactions have changed, it has no further ones
+// but those that are lost, or each change would repeat thousands in eDiscovery.
+func selectPreserved(change spaces.Change) wire.Message {
+	m := *change.Previous
+	if m.Revision == change.Message.Revision && m.DeletedBy == change.Message.DeletedBy {
+		m.ReactionsVersion = 0
+	}
+	if change.LostReactions != nil {
+		m.Reactions = append(slices.Clone(m.Reactions), *change.LostReactions)
+	}
+	return m
 }
 
 func losesContent(previous, next wire.Message) bool {
@@ -61,8 +75,10 @@ func losesContent(previous, next wire.Message) bool {
 
 // removeRange removes what remains of the messages from first to last.
 func (p *Preserver) removeRange(tx *store.Tx, space string, first, last int64) error {
-	if _, err := tx.Exec(deleteRevisions, space, first, last); err != nil {
-		return err
+	for _, query := range []store.Query{deleteRevisions, deleteReactions} {
+		if _, err := tx.Exec(query, space, first, last); err != nil {
+			return err
+		}
 	}
 	var sequences []int64
 	for sequence := first; sequence <= last; sequence++ {

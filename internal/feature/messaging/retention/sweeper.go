@@ -21,12 +21,17 @@ const (
 	spacesPerPage   = 1000
 )
 
+// fromLeftovers selects the deleted messages of a space that still have further reactions. A node of
+// an earlier release does not remove them.
+const fromLeftovers = ` FROM msg_reaction r JOIN msg_message m ON m.space = r.space AND m.sequence = r.sequence AND m.deleted_by <> '' WHERE r.space = `
+
 var (
 	listSpaces = Domain.Query(`SELECT s.id, s.domain, coalesce((SELECT created FROM msg_message WHERE space = s.id AND sequence = s.expired + 1), -1),
-		EXISTS (SELECT 1 FROM msg_revision WHERE space = s.id), coalesce((SELECT days FROM msg_space_retention WHERE space = s.id), 0)
+		EXISTS (SELECT 1 FROM msg_revision WHERE space = s.id) OR EXISTS (SELECT 1` + fromLeftovers + `s.id),
+		coalesce((SELECT days FROM msg_space_retention WHERE space = s.id), 0)
 		FROM msg_space s WHERE s.id > ? ORDER BY s.id LIMIT ?`)
 	listTimes     = Domain.Query(`SELECT sequence, created FROM msg_message WHERE space = ? AND sequence > ? AND created <= ? ORDER BY sequence LIMIT ?`)
-	listPreserved = Domain.Query(`SELECT DISTINCT sequence FROM msg_revision WHERE space = ? ORDER BY sequence LIMIT ?`)
+	listPreserved = Domain.Query(`SELECT sequence FROM msg_revision WHERE space = ? UNION SELECT r.sequence` + fromLeftovers + `? ORDER BY 1 LIMIT ?`)
 )
 
 // Clock returns the time by which data expires. *store.RetentionClock implements it.
@@ -189,7 +194,7 @@ func (s *Sweeper) sweepSpace(ctx context.Context, id string, result *Sweep) erro
 }
 
 func (s *Sweeper) releaseBatch(tx *store.Tx, space string) (int64, error) {
-	sequences, err := store.All(tx, listPreserved, []any{space, batchSize}, scanValue[int64])
+	sequences, err := store.All(tx, listPreserved, []any{space, space, batchSize}, scanValue[int64])
 	if err != nil {
 		return 0, err
 	}

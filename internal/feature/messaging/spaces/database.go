@@ -45,6 +45,8 @@ type Change struct {
 	Message  wire.Message
 	Files    []string // IDs of the uploads that a new message claims
 	Uploader string   // of the files, if that is not the sender
+	// LostReactions are further reactions that the write has replaced or removed.
+	LostReactions *wire.Reactions
 }
 
 // Config configures the services of this package.

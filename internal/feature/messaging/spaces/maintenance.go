@@ -3,7 +3,6 @@ package spaces
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -82,20 +81,9 @@ func (e Editor) Delete(m wire.Message, deletedBy string) error {
 		return nil
 	}
 	deleted := m
-	deleted.Content, deleted.Accounts, deleted.Reactions, deleted.DeletedBy = nil, keepBots(m.Accounts), nil, deletedBy
+	deleted.Content, deleted.Accounts, deleted.Reactions, deleted.ReactionsVersion, deleted.DeletedBy = nil, keepBots(m.Accounts), nil, 0, deletedBy
 	_, err := e.t.replaceMessage(m, deleted)
 	return err
-}
-
-// RemoveReactions removes an account's reactions to a message, and reports whether it had any.
-func (e Editor) RemoveReactions(m wire.Message, account string) (bool, error) {
-	changed := m
-	changed.Reactions = slices.DeleteFunc(slices.Clone(m.Reactions), func(r wire.Reactions) bool { return r.Sender == account })
-	if len(changed.Reactions) == len(m.Reactions) {
-		return false, nil
-	}
-	_, err := e.t.replaceMessage(m, changed)
-	return true, err
 }
 
 // Expire removes all messages up to a sequence number. The first message of a thread with later

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	messageColumns = `sequence, version, id, kind, sender, thread, replies, revision, created, key_uri, content, accounts, reactions, deleted_by`
+	messageColumns = `sequence, version, id, kind, sender, thread, replies, revision, created, key_uri, content, accounts, reactions, deleted_by, reactions_version`
 	selectMessages = `SELECT ` + messageColumns + ` FROM msg_message WHERE space = ? AND `
 )
 
@@ -20,7 +20,7 @@ var (
 	listBefore    = newPageQuery(`thread = ? AND sequence < ? ORDER BY sequence DESC LIMIT ?`)
 	listAfter     = newPageQuery(`thread = ? AND sequence > ? ORDER BY sequence LIMIT ?`)
 	listChanges   = newPageQuery(`version > ? ORDER BY version LIMIT ?`)
-	insertMessage = Domain.Query(`INSERT INTO msg_message (space, ` + messageColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0, ?, ?, ?, ?, '', '')`)
+	insertMessage = Domain.Query(`INSERT INTO msg_message (space, ` + messageColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0, ?, ?, ?, ?, '', '', 0)`)
 	updateMessage = Domain.Query(`UPDATE msg_message SET version = ?, replies = ?, revision = ?, key_uri = ?, content = ?, accounts = ?, reactions = ?, deleted_by = ?
 		WHERE space = ? AND sequence = ?`)
 	setSequence = Domain.Query(`UPDATE msg_space SET sequence = ?, version = ?, updated = ? WHERE id = ?`)
@@ -35,12 +35,14 @@ func scanMessage(row store.Row) (m wire.Message, err error) {
 		accounts, reactions string
 	)
 	if err := row.Scan(&m.Sequence, &m.Version, &m.ID, &m.Kind, &m.Sender, &m.Thread, &m.Replies, &m.Revision, &created,
-		&content.Key, &content.Data, &accounts, &reactions, &m.DeletedBy); err != nil {
+		&content.Key, &content.Data, &accounts, &reactions, &m.DeletedBy, &m.ReactionsVersion); err != nil {
 		return m, err
 	}
 	m.Created = store.Time(created)
 	if content.Key != "" {
 		m.Content = &content
+	} else {
+		m.ReactionsVersion = 0 // the column outlasts a deletion
 	}
 	if accounts != "" {
 		m.Accounts = strings.Fields(accounts)
@@ -132,11 +134,18 @@ func (t *transaction) replaceMessage(previous, m wire.Message) (_ wire.Message, 
 	return m, Editor{t}.deleteTranscript(m.Sequence)
 }
 
-func (t *transaction) announce(previous *wire.Message, m wire.Message) error {
+func (t *transaction) observe(change Change) error {
 	for _, observe := range t.cfg.Observers {
-		if err := observe(t.Tx, Change{Space: t.space, Previous: previous, Message: m, Files: t.files, Uploader: t.uploader}); err != nil {
+		if err := observe(t.Tx, change); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+func (t *transaction) announce(previous *wire.Message, m wire.Message) error {
+	if err := t.observe(Change{Space: t.space, Previous: previous, Message: m, Files: t.files, Uploader: t.uploader}); err != nil {
+		return err
 	}
 	return t.broadcast(wire.Event{Type: wire.TypeMessage, Message: &m, Appended: previous == nil})
 }

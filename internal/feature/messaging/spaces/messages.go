@@ -10,9 +10,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-// maxReactors bounds the size of a message, which carries its reactions.
-const maxReactors = 100
-
 // Messages writes and reads the messages of spaces.
 type Messages struct{ cfg *Config }
 
@@ -65,18 +62,24 @@ func (t *transaction) countReply(thread int64) error {
 	return err
 }
 
+// readChangeable returns a text message that the actor can see, unless the space is read-only.
+func (t *transaction) readChangeable(sequence int64) (wire.Message, error) {
+	if err := checkArchived(t.space); err != nil {
+		return wire.Message{}, err
+	}
+	m, err := ReadVisibleMessage(t.Tx, t.space, t.actor, sequence)
+	if err == nil && m.Kind != wire.Text {
+		err = wire.Errorf(wire.CodeBadRequest, "only text messages can be changed")
+	}
+	return m, err
+}
+
 // modify stores what f makes of a text message, unless f reports that nothing changed.
 func (s Messages) modify(ctx context.Context, actor, space string, sequence int64, f func(*transaction, *wire.Message) (changed bool, err error)) (out wire.Message, err error) {
 	err = s.cfg.update(ctx, actor, space, func(t *transaction) error {
-		if err := checkArchived(t.space); err != nil {
-			return err
-		}
-		previous, err := ReadVisibleMessage(t.Tx, t.space, actor, sequence)
+		previous, err := t.readChangeable(sequence)
 		if err != nil {
 			return err
-		}
-		if previous.Kind != wire.Text {
-			return wire.Errorf(wire.CodeBadRequest, "only text messages can be changed")
 		}
 		out = previous
 		if changed, err := f(t, &out); err != nil || !changed {
@@ -122,27 +125,8 @@ func (s Messages) Delete(ctx context.Context, actor, space string, sequence int6
 		if m.DeletedBy != "" {
 			return false, nil
 		}
-		m.Content, m.Accounts, m.Reactions, m.DeletedBy = nil, keepBots(m.Accounts), nil, actor
+		m.Content, m.Accounts, m.Reactions, m.ReactionsVersion, m.DeletedBy = nil, keepBots(m.Accounts), nil, 0, actor
 		return true, nil
-	})
-}
-
-// React replaces the actor's reactions to a message.
-func (s Messages) React(ctx context.Context, actor, space string, sequence int64, in wire.Replacement) (wire.Message, error) {
-	return s.modify(ctx, actor, space, sequence, func(t *transaction, m *wire.Message) (bool, error) {
-		others := slices.DeleteFunc(slices.Clone(m.Reactions), func(r wire.Reactions) bool { return r.Sender == actor })
-		switch {
-		case m.DeletedBy != "":
-			return false, errDeleted()
-		case in.Content == nil:
-			changed := len(others) != len(m.Reactions)
-			m.Reactions = others
-			return changed, nil
-		case len(others) >= maxReactors:
-			return false, wire.Errorf(wire.CodeTooLarge, "at most %d members can react to a message", maxReactors)
-		}
-		m.Reactions = append(others, wire.Reactions{Sender: actor, Content: *in.Content})
-		return true, t.checkContent(*in.Content, in.Epoch, wire.MaxReactionsBytes)
 	})
 }
 

@@ -73,6 +73,7 @@ type Event struct {
 	Statuses []AccountStatus `json:"statuses,omitempty"`
 
 	Whiteboard *WhiteboardWrite `json:"whiteboard,omitempty"`
+	Reactions  *ReactionEvent   `json:"reactions,omitempty"`
 
 	Request int64 `json:"request,omitempty"` // of the send command
 

@@ -191,6 +191,8 @@ type Message struct {
 	DeletedBy string      `json:"deletedBy,omitempty"`
 
 	Omitted int `json:"omitted,omitempty" doc:"Number of further accounts that joined or left, in a space of over 1000 members."`
+
+	ReactionsVersion int64 `json:"reactionsVersion,omitempty" doc:"Set if the message does not carry all its reactions: the version of the last change of the further ones."`
 }
 
 // Reactions are all reactions of one member to one message.

@@ -134,7 +134,7 @@ func (a archive) addChanges(ctx context.Context, p *page, next *eventsCursor, cu
 		if p.isFull() {
 			return nil
 		}
-		r, err := decryptRecord(ctx, a.env.Keys, cursor.Space, m)
+		r, err := decryptRecord(ctx, a.env, cursor.Space, m)
 		if err == nil {
 			err = p.add(ctx, r)
 		}

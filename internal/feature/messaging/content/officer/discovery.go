@@ -103,7 +103,7 @@ func (d discovery) addMatches(ctx context.Context, p *page, keywords terms.Expre
 		return stored.Next, err
 	}
 	for i, state := range stored.States {
-		r, err := decryptRecord(ctx, d.env.Keys, stored.Next.Space, state.Message)
+		r, err := decryptRecord(ctx, d.env, stored.Next.Space, state.Message)
 		if err == nil && state.Message.Content != nil && slices.Contains(cards, r.Sequence) {
 			err = d.appendWhiteboardText(ctx, &r, state.Message.ID)
 		}

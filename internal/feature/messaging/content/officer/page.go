@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"slices"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/compliance"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
@@ -67,7 +66,7 @@ func (p *page) readSpace(ctx context.Context, id string) (wire.SpaceRecord, erro
 }
 
 // decryptRecord marks content that cannot be decrypted, and fails only if the KMS cannot be asked.
-func decryptRecord(ctx context.Context, keys *content.Keys, space string, m wire.Message) (wire.Record, error) {
+func decryptRecord(ctx context.Context, env content.Env, space string, m wire.Message) (wire.Record, error) {
 	r := wire.Record{
 		Space: space, Sequence: m.Sequence, Version: m.Version, Kind: m.Kind, Sender: m.Sender, Created: m.Created.UTC(),
 		Thread: m.Thread, Revision: m.Revision, DeletedBy: m.DeletedBy, Accounts: m.Accounts,
@@ -75,7 +74,7 @@ func decryptRecord(ctx context.Context, keys *content.Keys, space string, m wire
 	if m.Content == nil {
 		return r, nil
 	}
-	plaintext, err := keys.OpenMessage(ctx, space, m)
+	plaintext, err := env.Keys.OpenMessage(ctx, space, m)
 	if r.Unreadable = errors.Is(err, content.ErrUnreadable); r.Unreadable {
 		return r, nil
 	} else if err != nil {
@@ -85,20 +84,6 @@ func decryptRecord(ctx context.Context, keys *content.Keys, space string, m wire
 	for _, f := range content.ListFiles(plaintext) {
 		r.Files = append(r.Files, wire.RecordFile{ID: f.ID, Name: f.Name, Type: f.Type, Size: f.Size, Key: f.Key})
 	}
-	for _, sealed := range m.Reactions {
-		var reactions envelope.Reactions
-		in := envelope.Context{Purpose: envelope.ForReactions, Sender: sealed.Sender, Message: m.Sender + "/" + m.ID}
-		if err := keys.Open(ctx, space, in, sealed.Content, &reactions); errors.Is(err, content.ErrUnreadable) {
-			continue
-		} else if err != nil {
-			return r, err
-		}
-		for _, emoji := range slices.Compact(slices.Sorted(slices.Values(reactions.Emoji))) {
-			if r.Reactions == nil {
-				r.Reactions = map[string][]string{}
-			}
-			r.Reactions[emoji] = append(r.Reactions[emoji], sealed.Sender)
-		}
-	}
-	return r, nil
+	err = addReactions(ctx, env, &r, m)
+	return r, err
 }
