@@ -13,7 +13,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-var setCarried = spaces.Domain.Query(`UPDATE msg_message SET reactions = ? WHERE sequence = 1`)
+var (
+	setCarried    = spaces.Domain.Query(`UPDATE msg_message SET reactions = ? WHERE sequence = 1`)
+	insertFurther = spaces.Domain.Query(`INSERT INTO msg_reaction (space, sequence, sender, version, key_uri, content) VALUES (?, 1, ?, ?, ?, ?)`)
+)
 
 // crowd is a group whose members have all reacted to its first message, except Alice and a bot.
 type crowd struct {
@@ -98,10 +101,23 @@ func TestFurtherReactionsAreListedAsChanges(t *testing.T) {
 }
 
 func TestPageOfReactionsIsBounded(t *testing.T) {
-	eachCrowd(t, 1101, func(c *crowd) {
-		first := c.listReactions(0)
-		if last := c.listReactions(first.Version); len(first.Changes) != 1000 || !first.More || len(last.Changes) != 1 || last.More || last.Changes[0].Sender != c.accounts[1100] {
-			c.Errorf("%d changes, and then %+v", len(first.Changes), last)
+	eachCrowd(t, 0, func(c *crowd) {
+		must.Succeed(c.T, c.db.Update(c.Context(), func(tx *store.Tx) error {
+			for i := range 2000 {
+				data := make([]byte, max(1, i/1000*wire.MaxReactionsBytes)) // the second thousand is of the largest size
+				if _, err := tx.Exec(insertFurther, group, fmt.Sprintf("u_%04d@example.org", i), i+1, content.Key, data); err != nil {
+					return err
+				}
+			}
+			return nil
+		}))
+		var sizes []int
+		for page := (wire.ReactionChanges{More: true}); page.More; {
+			page = c.listReactions(page.Version)
+			sizes = append(sizes, len(page.Changes))
+		}
+		if len(sizes) != 3 || sizes[0] != 1000 || sizes[1]+sizes[2] != 1000 {
+			c.Errorf("pages of %v changes", sizes)
 		}
 	})
 }
