@@ -185,3 +185,13 @@ export class Device {
     assert.deepEqual([...found, ...this.errors], [])
   }
 }
+
+/** Returns a page whose `window.client` is the SDK's client of a device's user. `prepare` gets the page first. */
+export async function connectSdk(browser, server, { email }, prepare) {
+  const { page } = await browser.person('SDK', server.url, { tone: 440, hue: 200, prepare })
+  await page.evaluate(async (credentials) => {
+    const { connectMessaging } = await import('/sdk/v1/sotto.js')
+    window.client = await connectMessaging({ server: location.origin, credentials: async () => credentials })
+  }, { email, password })
+  return page
+}

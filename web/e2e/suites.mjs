@@ -84,6 +84,7 @@ export const suites = {
     'directory-passwords.test.mjs',
     'companyspaces.test.mjs',
     'memberchanges.test.mjs',
+    'reactions.test.mjs',
     'nicknames.test.mjs',
     'origin.test.mjs',
     'sdk.test.mjs',

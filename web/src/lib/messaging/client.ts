@@ -372,6 +372,8 @@ export class MessagingClient {
       case 'read':
         if (event.account === this.account) return this.getSpace(event.space)?.noteOwnRead(event.sequence);
         return this.getSpace(event.space)?.noteRead(event.account, event.sequence);
+      case 'reactions':
+        return void this.guard(event.space, this.followers.get(event.space)?.receiveReactions(event.sequence, event.reactions) ?? this.fetchSpace(event.space));
       case 'space':
       case 'message': {
         const follower = this.followers.get(event.space);

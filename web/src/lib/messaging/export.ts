@@ -6,6 +6,7 @@ import { Failure, failureOf } from '../api';
 import type { Attachment } from './attachment';
 import type { Directory } from './directory';
 import type { Message } from './message';
+import { FurtherReactions } from './reactions';
 import type { Services } from './services';
 import type { Space } from './space';
 import { isTransient, retry } from './transport';
@@ -96,9 +97,12 @@ export class Exporter {
       });
       summary.members = members.map(({ account }) => account);
       for (const account of summary.members) this.accounts.add(account);
+      // Not the space's own, which would keep every copy.
+      const further = new FurtherReactions({ ...this.services, backend: { ...this.services.backend, defersReactions: false } }, `/spaces/${space.id}`, space.resource);
       for (let after = 0, more = true; more;) {
         const page = await transport.call<wire.Messages>('GET', `/spaces/${space.id}/history?limit=${maxPageSize}&after=${after}`);
-        const messages = await space.decryptMessages(page.messages);
+        const decrypted = await space.decryptMessages(page.messages);
+        const messages = this.services.backend.defersReactions ? await Promise.all(decrypted.map((message) => further.complete(message))) : decrypted;
         yield utf8(messages.map((message) => `${JSON.stringify(this.convertMessage(space, message, files))}\n`).join(''));
         summary.messages += messages.length;
         after = messages.at(-1)?.sequence ?? 0;

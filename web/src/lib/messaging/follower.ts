@@ -43,6 +43,17 @@ export class Follower {
     });
   }
 
+  receiveReactions(sequence: number, change: wire.ReactionEvent): Promise<void> {
+    return this.enqueue(async () => {
+      if (this.space.offline.isRestored) return this.adoptState();
+      if (change.version <= this.position.version) return;
+      const messages = change.version === this.position.version + 1 ? await this.space.absorbReactions(sequence, change) : null;
+      if (!messages) return this.catchUp();
+      this.position = { ...this.position, version: change.version };
+      for (const message of messages) this.report(message, false);
+    });
+  }
+
   private async adoptState(known?: wire.Space): Promise<void> {
     const state = known && (known.unreachable || known.version >= this.position.version) ? known : await this.transport.call<wire.Space>('GET', `/spaces/${this.space.id}`);
     if (state.unreachable) return this.space.update(state);

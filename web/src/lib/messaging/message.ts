@@ -72,6 +72,8 @@ export interface Message {
   readonly changedBy?: ReadonlyMap<string, string>;
   /** The accounts that have reacted, by emoji. */
   readonly reactions: ReadonlyMap<string, readonly string[]>;
+  /** @internal Set if the message does not carry all its reactions. */
+  readonly reactionsVersion?: number;
 }
 
 const maxEmojiLength = 32;
@@ -103,24 +105,29 @@ export function reactionsContext(target: Pick<Message, 'sender' | 'id'>): Pick<C
   return { purpose: 'reactions', message: `${target.sender}/${target.id}` };
 }
 
+/** Returns one member's reactions, or none if they are unreadable. */
+export async function decryptEmoji(keyring: Pick<Keyring, 'open'>, resource: string, target: Pick<Message, 'sender' | 'id'>, { sender, content }: wire.Reactions): Promise<string[]> {
+  const emoji = listStrings((await keyring.open({ ...reactionsContext(target), resource, sender }, content))?.['emoji']);
+  return [...new Set(emoji)].filter((one) => one && one.length <= maxEmojiLength);
+}
+
 /** Fails only if the KMS cannot be asked. */
 export async function decryptMessage(keyring: Pick<Keyring, 'open'>, resource: string, stored: wire.Message): Promise<Message> {
   const { sequence, version, id, kind, sender, thread = 0, replies = 0, revision = 0 } = stored;
   const [plaintext, reacted] = await Promise.all([
     stored.content ? keyring.open({ purpose: 'message', resource, sender, message: id, thread, revision }, stored.content) : null,
-    Promise.all((stored.reactions ?? []).map(async (r) => ({
-      account: r.sender, emoji: listStrings((await keyring.open({ ...reactionsContext(stored), resource, sender: r.sender }, r.content))?.['emoji']),
-    }))),
+    Promise.all((stored.reactions ?? []).map(async (r) => ({ account: r.sender, emoji: await decryptEmoji(keyring, resource, stored, r) }))),
   ]);
   const reactions = new Map<string, string[]>();
   for (const { account, emoji } of reacted) {
-    for (const one of new Set(emoji)) if (one && one.length <= maxEmojiLength) reactions.set(one, [...reactions.get(one) ?? [], account]);
+    for (const one of emoji) reactions.set(one, [...reactions.get(one) ?? [], account]);
   }
   const content = parseContent(plaintext);
   const deleted = Boolean(stored.deletedBy);
   return {
     sequence, version, id, kind, sender, thread, replies, revision, accounts: stored.accounts ?? [], content, reactions, deleted,
     ...(stored.omitted ? { omitted: stored.omitted } : {}),
+    ...(stored.reactionsVersion ? { reactionsVersion: stored.reactionsVersion } : {}),
     created: new Date(stored.created), unreadable: kind === 'text' && !deleted && !content,
     ...(plaintext && isSource(sender) && { webhook: plaintext['webhook'] as Message['webhook'] }), // the keyring has set it
   };

@@ -11,6 +11,7 @@ import { checkContent, decryptMessage, reactionsContext } from './message';
 import type { Content, Message } from './message';
 import type { OutboxEntry } from './outboxstore';
 import { removeQuoteFallback } from './quote';
+import { FurtherReactions } from './reactions';
 import { Reads } from './reads';
 import type { Services } from './services';
 import { Timeline } from './timeline';
@@ -95,6 +96,8 @@ export class Space {
   /** @internal The read state per thread. */
   readonly reads: Reads;
   /** @internal */
+  readonly reactions: FurtherReactions;
+  /** @internal */
   readonly offline: Fallback;
   /** @internal */
   readonly writer: Writer;
@@ -118,6 +121,7 @@ export class Space {
     this.resource = resourceOf(state);
     this.path = `/spaces/${state.id}`;
     this.reads = new Reads(services, state);
+    this.reactions = new FurtherReactions(services, this.path, this.resource);
     this.offline = new Fallback(state.id, services.backend.cache);
     this.writer = new Writer(services, state, () => this.members.settleDepartures());
     this.members = new Members(services, state, this.writer, () => this.state);
@@ -321,19 +325,22 @@ export class Space {
     this.writer.forgetKey();
     this.reads.rewind(state);
     this.members.changes.discardCopy();
+    this.reactions.discard();
     this.offline.generation++;
     for (const timeline of this.timelines.values()) timeline.reload();
   }
 
   /** @internal */
   async decryptMessages(stored: readonly wire.Message[]): Promise<Message[]> {
-    const { keyring, showsQuotes } = this.services.backend;
+    const { keyring, showsQuotes, defersReactions } = this.services.backend;
     const messages = await Promise.all(stored.map((m) => retry(() => decryptMessage(keyring, this.resource, m))));
     for (const { sender, webhook, sequence } of messages) {
       if (webhook && sequence > (this.webhooks.get(sender)?.sequence ?? 0)) this.webhooks.set(sender, { ...webhook, sequence });
     }
     const shown = messages.map((m) => (showsQuotes && m.content?.quote ? { ...m, content: removeQuoteFallback(m.content, this.id) } : m));
-    return this.members.changes.attributeNotices(shown, this.members.isLarge);
+    for (const { sequence, deleted } of messages) if (deleted) this.reactions.discard(sequence, sequence);
+    const completed = defersReactions ? shown : await Promise.all(shown.map((m) => this.reactions.complete(m)));
+    return this.members.changes.attributeNotices(completed, this.members.isLarge);
   }
 
   /** @internal Decrypts messages, and merges them into the timelines and the unread state. */
@@ -349,6 +356,21 @@ export class Space {
     for (const message of stored) this.reads.noteMessage(message);
     for (const { sender, sequence } of stored) this.noteRead(sender, sequence);
     return messages;
+  }
+
+  /** @internal Returns the messages to report for a change of further reactions, or null if they must be fetched. */
+  async absorbReactions(sequence: number, change: wire.ReactionEvent): Promise<Message[] | null> {
+    const applied = this.reactions.apply(sequence, change);
+    if (this.services.backend.defersReactions) {
+      applied.catch(() => undefined); // the next load repeats it
+      this.services.changed(); // the offline cache follows the version
+      return [];
+    }
+    const message = await applied;
+    if (!message) return null;
+    this.mergeMessages([message]);
+    this.services.changed();
+    return [message];
   }
 
   /** @internal */
@@ -370,6 +392,7 @@ export class Space {
 
   /** The first message of a thread with later replies still exists, as a deleted message. */
   private discardExpired(through: number): void {
+    this.reactions.discard(0, through);
     const roots = [...this.timelines.values()].flatMap((timeline) => timeline.expire(through));
     for (const { sequence } of roots) this.fetchMessage(sequence).catch(() => undefined); // not found if the whole thread has expired
   }

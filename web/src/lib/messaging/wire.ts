@@ -36,6 +36,10 @@ export type MemberChange = Messaging['MemberChange'];
 export type NewSpace = Messaging['NewSpace'];
 
 export type Message = Messaging['Message'];
+export type Reactions = Messaging['Reactions'];
+export type ReactionChanges = Messaging['ReactionChanges'];
+/** `previous` is the version of the message before the change. */
+export type ReactionEvent = Messaging['ReactionChange'] & { previous: number };
 
 export type Unread = Messaging['Unread'];
 export type UnreadThread = Messaging['UnreadThread'];
@@ -58,6 +62,7 @@ export type Event =
   | { type: 'ready' }
   | { type: 'refused'; error: Problem; nonce?: string }
   | { type: 'message'; space: string; message: Message }
+  | { type: 'reactions'; space: string; sequence: number; reactions: ReactionEvent }
   | { type: 'space'; space: string }
   | { type: 'invitations' }
   | { type: 'xmpp' }

@@ -45,7 +45,7 @@ async function startClient(app: Shell, device: string): Promise<Session> {
   const backend: Backend = {
     origin: location.origin, account: name, agent: account.do, kms: account.keys,
     keyring: account.remote<Backend['keyring'], keyof Backend['keyring']>('keyring'),
-    tracksThreads: true, showsQuotes: true, pagesMembers: true, cache, marks,
+    tracksThreads: true, showsQuotes: true, pagesMembers: true, defersReactions: true, cache, marks,
     outbox: account.remote<Backend['outbox'], keyof Backend['outbox']>('outbox'),
   };
   const { client, listed } = index ? MessagingClient.restore(backend, index) : { client: await MessagingClient.start(backend), listed: Promise.resolve() };

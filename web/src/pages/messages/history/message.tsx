@@ -77,7 +77,7 @@ export function MessageRow({ host, message, continued, highlighted }: { host: Ro
         </div>
       )}
       <PinMark space={space} sequence={sequence} />
-      {message.reactions.size > 0 && <Reactions reactions={message.reactions} onToggle={toggleReaction} />}
+      {(message.reactions.size > 0 || message.reactionsVersion) && <Reactions space={space} message={message} onToggle={toggleReaction} />}
       {threads && message.replies > 0 && <RepliesButton space={space} threads={threads} message={message} />}
       {hasToolbar && (
         <div class="msg-toolbar">
