@@ -27,7 +27,7 @@ func (s *Server) queryMembers(ctx context.Context, caller wire.Caller, r *wire.R
 		return wire.Refuse(wire.StatusBadRequest, "unknown operation")
 	}
 	out.Resource = &wire.Resource{}
-	*out.Resource, out.Changes, err = holder.QueryMembers(ctx, caller, r.Object, wire.MemberQuery{AuthIDs: r.AuthIDs, Offset: r.After, Count: r.Count})
+	*out.Resource, out.Changes, err = holder.QueryMembers(ctx, caller, r.Object, wire.MemberQuery{AuthIDs: r.AuthIDs, Offset: r.After, Count: r.Count, Digest: r.Digest})
 	return err
 }
 

@@ -26,7 +26,7 @@ func (c *Client) ListChanges(ctx context.Context, user string, resource wire.URI
 // QueryMembers fetches a resource with selected authorizations and without its list of keys. For up to
 // wire.MaxChangeSubjects users, it also returns their latest changes. user is as for MarkResource.
 func (c *Client) QueryMembers(ctx context.Context, user string, resource wire.URI, query wire.MemberQuery) (wire.Resource, []wire.MemberChange, error) {
-	r, err := c.do(ctx, &wire.Request{Op: wire.OpResourceMembers, Object: resource, User: user, AuthIDs: query.AuthIDs, After: query.Offset, Count: query.Count})
+	r, err := c.do(ctx, &wire.Request{Op: wire.OpResourceMembers, Object: resource, User: user, AuthIDs: query.AuthIDs, After: query.Offset, Count: query.Count, Digest: query.Digest})
 	selected, err := extractResource(r, err)
 	if err != nil {
 		return selected, nil, err

@@ -25,7 +25,7 @@ type changeLog struct {
 	large atomic.Bool // the space is large, so notices do not need the whole record
 
 	mu        sync.Mutex
-	count     int
+	subjects  []string                          // of all changes, in order
 	byAccount map[string][]kmswire.MemberChange // oldest first
 	restored  time.Time                         // of the resource, when the copy was begun
 }
@@ -35,7 +35,7 @@ func (l *changeLog) refresh(ctx context.Context, client *kms.Client, resource st
 	uri, ok := kmswire.ParseURI(resource)
 	for more := ok; more; {
 		l.mu.Lock()
-		after := l.count
+		after := len(l.subjects)
 		l.mu.Unlock()
 		var page []kmswire.MemberChange
 		if err := retry(ctx, func() (err error) {
@@ -77,7 +77,7 @@ func (l *changeLog) fetchForNotices(ctx context.Context, client *kms.Client, res
 		} else if err != nil {
 			return nil, err
 		}
-		selected.mergePage(selected.count, changes)
+		selected.mergePage(len(selected.subjects), changes)
 	}
 	return selected, nil
 }
@@ -86,7 +86,7 @@ func (l *changeLog) fetchForNotices(ctx context.Context, client *kms.Client, res
 func (l *changeLog) discardCopy() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.count, l.byAccount = 0, nil
+	l.subjects, l.byAccount = nil, nil
 }
 
 // noteRestore discards a copy from before a restore of the KMS.
@@ -94,8 +94,25 @@ func (l *changeLog) noteRestore(restored time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !restored.Equal(l.restored) {
-		l.count, l.byAccount, l.restored = 0, nil, restored
+		l.subjects, l.byAccount, l.restored = nil, nil, restored
 	}
+}
+
+func (l *changeLog) countChanges() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.subjects)
+}
+
+// collectChanged returns the accounts of the changes that follow the first after.
+func (l *changeLog) collectChanged(after int) map[string]bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	changed := map[string]bool{}
+	for _, account := range l.subjects[min(after, len(l.subjects)):] {
+		changed[account] = true
+	}
+	return changed
 }
 
 // findLastChange returns when an account was last added or removed, or the zero time.
@@ -112,15 +129,15 @@ func (l *changeLog) findLastChange(account string) (last time.Time) {
 func (l *changeLog) mergePage(after int, page []kmswire.MemberChange) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if after > l.count { // the copy was discarded meanwhile
+	if after > len(l.subjects) { // the copy was discarded meanwhile
 		return
 	}
 	if l.byAccount == nil {
 		l.byAccount = map[string][]kmswire.MemberChange{}
 	}
-	for _, change := range page[min(l.count-after, len(page)):] {
+	for _, change := range page[min(len(l.subjects)-after, len(page)):] {
 		l.byAccount[change.AuthID] = append(l.byAccount[change.AuthID], change)
-		l.count++
+		l.subjects = append(l.subjects, change.AuthID)
 	}
 }
 

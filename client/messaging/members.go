@@ -47,7 +47,8 @@ func findAuthorization(resource kmswire.Resource, account string) (kmswire.Autho
 }
 
 // List returns the members according to the KMS, in the order in which they were added.
-// In a space of thousands, use ListPage or Find instead.
+// Later calls fetch only the changes from the KMS, but all read positions. In a space of thousands,
+// prefer ListPage or Find.
 func (m Members) List(ctx context.Context) ([]Member, error) {
 	// Reading the appliance's list first ensures that the KMS's is at least as new.
 	var routed wire.Members
@@ -65,11 +66,8 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 		return isLocal(account) && (m.space.peer != "" || account == m.space.client.account || !m.space.changes.isLeaver(account))
 	})
 	removed := m.completeDepartures(ctx, departed)
-	resource, err := m.space.fetchResource(ctx)
+	resource, err := m.fetchMembers(ctx, routed.Members)
 	if err != nil {
-		return nil, err
-	}
-	if err := m.space.changes.refresh(ctx, m.kms, m.space.resource); err != nil {
 		return nil, err
 	}
 	unmatched := map[string]wire.Member{}

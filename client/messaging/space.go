@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
@@ -94,6 +95,7 @@ type Space struct {
 	id, resource, peer string
 	domain             string // of the KMS that holds the keys
 	changes            *changeLog
+	members            atomic.Pointer[memberCopy]
 
 	mu      sync.Mutex
 	current sendingKey

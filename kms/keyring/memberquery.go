@@ -64,7 +64,7 @@ func (m *Memberships) QueryMembers(ctx context.Context, caller wire.Caller, uri 
 		if err := tx.One(countByDomain, []any{"%@" + k.cfg.Host, r.id}, &out.MemberCount, &out.ForeignCount); err != nil {
 			return err
 		}
-		if out.MemberCount <= membership.MaxDigested {
+		if query.Digest || out.MemberCount <= membership.MaxDigested {
 			if out.MemberDigest, err = readMemberDigest(tx, r.id); err != nil {
 				return err
 			}

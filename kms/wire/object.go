@@ -192,7 +192,7 @@ type Resource struct {
 	// Only the response to a MemberQuery has these.
 	MemberCount  int
 	ForeignCount int // members of other domains
-	// MemberDigest identifies the members and their roles. It is empty above 1000 members.
+	// MemberDigest identifies the members and their roles. Above 1000 members it needs MemberQuery.Digest.
 	MemberDigest string
 }
 

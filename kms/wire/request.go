@@ -83,7 +83,7 @@ var ops = [...]op{
 	OpMarkResource:        {method: "update", collection: "resources", object: true, required: []string{"mark"}, allowed: []string{"userId"}},
 	OpMarkResources:       {method: "update", collection: "resources", required: []string{"resourceIds", "mark"}},
 	OpResourceChanges:     {method: "retrieve", collection: "resources", object: true, part: "changes", allowed: []string{"after", "userId"}},
-	OpResourceMembers:     {method: "retrieve", collection: "resources", object: true, part: "members", allowed: []string{"authIds", "after", "count", "userId"}},
+	OpResourceMembers:     {method: "retrieve", collection: "resources", object: true, part: "members", allowed: []string{"authIds", "after", "count", "digest", "userId"}},
 	OpFollowGroup:         {method: "update", collection: "resources", object: true, part: "group", allowed: []string{"groupId"}},
 	OpResourceTitle:       {method: "retrieve", collection: "resources", object: true, part: "title", required: []string{"title"}},
 	OpJoinResource:        {method: "create", collection: "resources", object: true, part: "tickets", required: []string{"title", "challenge"}},
@@ -130,6 +130,7 @@ type Request struct {
 	AuthIDs      []string
 	ModeratorIDs []string
 	Moderated    bool
+	Digest       bool // as MemberQuery.Digest
 	Role         Role
 	BoundAfter   time.Time // keys bound then or later
 	BoundBefore  time.Time // keys bound earlier
@@ -201,6 +202,10 @@ func AppendRequest(dst []byte, r *Request, host string) ([]byte, error) {
 	w.count("after", r.After)
 	w.member("onBehalfOf", r.OnBehalfOf)
 	w.member("groupId", r.Group)
+	if r.Digest {
+		w.name("digest")
+		w.raw("true")
+	}
 	if r.Op == OpCreateResource {
 		w.member("reservedFor", string(r.Mark))
 	} else {
@@ -319,6 +324,8 @@ func ParseRequest(text []byte, host string) (*Request, *Error) {
 			r.Beyond = c.uri(name, Authorizations)
 		case "after":
 			r.After = c.integer(name, maxNumber)
+		case "digest":
+			r.Digest = c.boolean(name)
 		case "groupId":
 			r.Group = c.text(name, MaxID)
 		case "reservedFor":

@@ -81,6 +81,7 @@ func requests() map[string]*Request {
 		"changes":       {ID: "r18", Op: OpResourceChanges, Object: uri(Resources, 1), After: 64},
 		"title":         {ID: "r19", Op: OpResourceTitle, Object: uri(Resources, 1), Title: &EncryptedTitle{uri(Keys, 1), "u_bob@" + host, []byte{0, 255}}},
 		"join":          {ID: "r20", Op: OpJoinResource, Object: uri(Resources, 1), Title: &EncryptedTitle{uri(Keys, 1), "u_bob@" + host, []byte{1}}, Challenge: "K5RW2"},
+		"member-digest": {ID: "r41", Op: OpResourceMembers, Object: uri(Resources, 1), Digest: true},
 		"member-page":   {ID: "r40", Op: OpResourceMembers, Object: uri(Resources, 1), After: 50, Count: 50},
 		"follow":        {ID: "r41", Op: OpFollowGroup, Object: uri(Resources, 1), Group: "g_sales"},
 		"certificate":   {ID: "r16", Op: OpCreateCertificate},

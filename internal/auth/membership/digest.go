@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// MaxDigested is the number of members up to which a space has a digest. Clients page a larger list.
+// MaxDigested is the number of members up to which a space has a digest unasked. That of a larger one is
+// computed on request, because most clients only page its list.
 const MaxDigested = 1000
 
 // ComputeDigest identifies a list of members with their roles, in any order. A client compares its copy

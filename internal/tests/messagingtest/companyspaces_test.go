@@ -169,6 +169,46 @@ func TestSpaceOf2000Members(t *testing.T) {
 	}
 }
 
+func TestListOfALargeSpaceFetchesOnlyChangesFromTheKMS(t *testing.T) {
+	suite.Require(t, suite.Integration)
+	t.Parallel()
+	l := messaginglab.Start(t, "")
+	staff := importStaff(t, l, 1350)
+	space := must.Get(l.Admin.CreateGroup(must.Context(t), messaging.Group{Members: staff[:1100]}))(t)
+	device, received := signInMetered(t, l, "Admin")
+	members := reopenSpace(t, device, space).Members()
+	list := func() int64 {
+		t.Helper()
+		received.Store(0)
+		got := must.Get(members.List(must.Context(t)))(t)
+		cost, want := received.Load(), must.Get(reopenSpace(t, l.Admin, space).Members().List(must.Context(t)))(t)
+		if !slices.Equal(got, want) {
+			t.Errorf("the updated list of %d members differs from a new one of %d", len(got), len(want))
+		}
+		return cost
+	}
+	whole, ctx := list(), must.Context(t)
+	for _, change := range []func() error{
+		func() error { return space.Members().Add(ctx, staff[1100]) },
+		func() error { return space.Members().Promote(ctx, staff[7]) },
+		func() error { return space.Members().Remove(ctx, staff[8]) },
+		func() error {
+			return errors.Join(space.Members().Remove(ctx, staff[9]), space.Members().Add(ctx, staff[9]))
+		},
+		func() error { return space.Members().Add(ctx, staff[1101:]...) },
+	} {
+		must.Succeed(t, change())
+		cost := list()
+		if t.Logf("%d bytes, and %d for the whole list", cost, whole); cost > whole/2 {
+			t.Error("the change was not fetched alone")
+		}
+	}
+
+	// Only the digest reveals a promotion that the appliance has missed.
+	must.Get(l.Admin.KMS().Authorize(must.Context(t), summarizeResource(t, l.Admin, space).URI, kmswire.Moderator, staff[10]))(t)
+	list()
+}
+
 func TestAdministratorDeletesASpace(t *testing.T) {
 	suite.Require(t, suite.Integration)
 	t.Parallel()

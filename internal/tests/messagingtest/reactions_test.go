@@ -35,7 +35,8 @@ func TestMoreThan100MembersReact(t *testing.T) {
 	guestEvents := watch(t, guest, nil)
 	space := must.Get(home.Admin.CreateGroup(must.Context(t), messaging.Group{Members: slices.Concat(accounts, []string{guest.Account(), officer.Account()})}))(t)
 	hers := awaitSpace(t, guestEvents, space.ID(), false)
-	m, events := send(t, space, "announcement"), watch(t, home.Admin, nil)
+	device, received := signInMetered(t, home, "Admin")
+	m, events := send(t, space, "announcement"), watch(t, device, nil)
 	react := func(c *messaging.Client, emoji ...string) {
 		t.Helper()
 		must.Succeed(t, reopenSpace(t, c, space).React(must.Context(t), m, emoji...))
@@ -66,9 +67,12 @@ func TestMoreThan100MembersReact(t *testing.T) {
 	expectEverywhere()
 
 	must.Succeed(t, officer.Holds().Place(must.Context(t), "case", messaging.HoldScope{Spaces: []string{space.ID()}}))
+	received.Store(0)
 	react(staff[101])
 	want["👍"] = accounts[:101]
-	expectEverywhere()
+	if expectEverywhere(); received.Load() > 1000 {
+		t.Errorf("one change has cost a watcher %d bytes", received.Load())
+	}
 	runCtl(t, home, "messaging", "erase", "-yes", accounts[100])
 	want["👍"] = accounts[:100]
 	expectEverywhere()

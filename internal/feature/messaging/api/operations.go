@@ -106,10 +106,11 @@ func (s *Server) registerSpaces() {
 			InSpace
 			Summary bool  `query:"summary" doc:"Omit the members."`
 			Read    int64 `query:"read" minimum:"0" doc:"With summary: count the readers of this sequence number."`
+			Digest  bool  `query:"digest" doc:"With summary: compute the digest also above 1000 members."`
 		},
 		) (*Body[wire.Members], error) {
 			if in.Summary {
-				return Reply(service.Members.Summarize(ctx, actor, in.Space, in.Read))
+				return Reply(service.Members.Summarize(ctx, actor, in.Space, in.Read, in.Digest))
 			}
 			return Reply(service.Members.List(ctx, actor, in.Space))
 		})

@@ -134,7 +134,7 @@ func TestLargeSpaceSendsNoMemberList(t *testing.T) {
 			f.Errorf("mentioned at %d, unread %+v", space.Mentioned, space.Unread)
 		}
 		f.expect(f.Spaces.Configure(ctx, bob, group, wire.Settings{Read: 2}), "")
-		if summary := must.Get(f.Members.Summarize(ctx, alice, group, 2))(f.T); summary.Readers != 1 || len(summary.Members) != 0 {
+		if summary := must.Get(f.Members.Summarize(ctx, alice, group, 2, false))(f.T); summary.Readers != 1 || len(summary.Members) != 0 {
 			f.Errorf("%d readers, %d members", summary.Readers, len(summary.Members))
 		}
 	})

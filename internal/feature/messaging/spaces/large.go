@@ -18,15 +18,15 @@ const (
 var countReaders = Domain.Query(`SELECT count(*) FROM msg_member WHERE space = ? AND account <> ? AND last_read >= ?`)
 
 // Summarize is List without the members. If sequence is positive, it counts the readers of that message,
-// and otherwise it has the digest.
-func (m Members) Summarize(ctx context.Context, actor, id string, sequence int64) (out wire.Members, err error) {
+// and otherwise it has the digest, which a large space has only if needsDigest is set.
+func (m Members) Summarize(ctx context.Context, actor, id string, sequence int64, needsDigest bool) (out wire.Members, err error) {
 	err = m.cfg.view(ctx, actor, id, func(tx *store.Tx, space wire.Space) (err error) {
 		switch out, err = summarizeMembers(tx, space); {
 		case err != nil:
 			return err
 		case sequence > 0:
 			return tx.One(countReaders, []any{id, actor, sequence}, &out.Readers)
-		case space.Members > membership.MaxDigested:
+		case space.Members > membership.MaxDigested && !needsDigest:
 			return nil
 		}
 		members, err := readMembers(tx, id)

@@ -131,7 +131,7 @@ type Members struct {
 
 	Group   string `json:"group,omitempty" doc:"ID of the directory group that the appliance follows."`
 	Readers int    `json:"readers,omitempty" doc:"Number of other members who have read up to the requested sequence number."`
-	Digest  string `json:"digest,omitempty" doc:"With summary, up to 1000 members: identifies the members and their roles, like the KMS's memberDigest."`
+	Digest  string `json:"digest,omitempty" doc:"With summary, up to 1000 members or on request: identifies the members and their roles, like the KMS's memberDigest."`
 	ReadSum int64  `json:"readSum,omitempty" doc:"With digest: the sum of the members' read positions."`
 }
 

@@ -27,7 +27,7 @@ export interface Key {
 export interface Authorization { uri: string; resourceUri: string; authId: string; role: Role; createDate: string; addedBy?: string; suspended?: boolean }
 
 /** Selects the authorizations of up to 200 users, or a page of up to 200. Empty: none. */
-export interface MemberQuery { authIds?: readonly string[]; after?: number; count?: number }
+export interface MemberQuery { authIds?: readonly string[]; after?: number; count?: number; digest?: true }
 
 /** The directory group that a resource follows. `state` is `current`, `waiting` or `deleted`. */
 export interface FollowedGroup { id: string; name?: string; state?: string }
@@ -56,7 +56,7 @@ export interface Resource {
   group?: FollowedGroup;
   memberCount?: number; // only from queryMembers
   foreignCount?: number; // members of other domains; only from queryMembers
-  memberDigest?: string; // only from queryMembers, up to 1000 members
+  memberDigest?: string; // only from queryMembers, up to 1000 members or with `digest`
   currentKeyUri?: string;
   keyUris: readonly string[];
   authorizations: readonly Authorization[];

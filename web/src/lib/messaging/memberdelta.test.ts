@@ -39,3 +39,18 @@ test('a change without a record, and a KMS without a digest, need the whole list
   expect(await fetchDelta(copy, [], createKms('Abcdefghik'))).toBeNull();
   expect(await fetchDelta(copy, [], createKms('Abcdefghij', false))).toBeNull();
 });
+
+test('a large list takes its changes in batches, and asks for one digest', async () => {
+  const all = Array.from({ length: 1450 }, (_, i) => toMember(`m${i}`));
+  const queries: [number, boolean][] = [];
+  const delta = await fetchDelta(all.slice(0, 1200), all.slice(1200).map(({ account }) => account), {
+    accountOf: ({ authId }) => authId,
+    async queryResource({ authIds = [], digest }) {
+      queries.push([authIds.length, digest === true]);
+      const authorizations = authIds.map((authId) => ({ authId, role: 'participant', createDate: new Date(0).toJSON() }) as Authorization);
+      return { uri: '', keyUris: [], authorizations, ...(digest && { memberDigest: await computeDigest(all) }) };
+    },
+  }, true);
+  expect(delta?.members).toEqual(all);
+  expect(queries).toEqual([[200, false], [50, true]]);
+});

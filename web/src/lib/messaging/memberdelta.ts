@@ -23,13 +23,24 @@ export async function computeDigest(members: readonly ListedMember[]): Promise<s
 }
 
 /** Returns the list of the KMS, given the accounts that have joined or left since a copy. Returns null if the digest disproves it. */
-export async function fetchDelta(copy: readonly ListedMember[], changed: readonly string[], source: DeltaSource): Promise<{ members: readonly ListedMember[]; digest: string } | null> {
-  if (changed.length > memberBatch) return null;
-  const { authorizations, memberDigest: digest } = await source.queryResource(changed.length > 0 ? { authIds: changed } : {});
+export async function fetchDelta(
+  copy: readonly ListedMember[], changed: readonly string[], source: DeltaSource, isLarge = false,
+): Promise<{ members: readonly ListedMember[]; digest: string } | null> {
+  if (changed.length > Math.max(memberBatch, copy.length)) return null;
+  const authorizations: Authorization[] = [];
+  let digest: string | undefined;
+  for (let i = 0; i === 0 || i < changed.length; i += memberBatch) {
+    const authIds = changed.slice(i, i + memberBatch);
+    const needsDigest = isLarge && i + memberBatch >= changed.length;
+    const resource = await source.queryResource({ ...(authIds.length > 0 && { authIds }), ...(needsDigest && { digest: true }) });
+    authorizations.push(...resource.authorizations);
+    digest = resource.memberDigest;
+  }
   if (!digest) return null;
   const joined = authorizations.filter(({ suspended }) => !suspended).sort((a, b) => Date.parse(a.createDate) - Date.parse(b.createDate));
+  const replaced = new Set(changed);
   let members = [
-    ...copy.filter(({ account }) => !changed.includes(account)),
+    ...copy.filter(({ account }) => !replaced.has(account)),
     ...joined.map((a) => ({ account: source.accountOf(a), moderator: a.role === 'moderator', addedBy: a.addedBy ?? '' })),
   ];
   if (await computeDigest(members) === digest) return { members, digest };

@@ -196,16 +196,16 @@ export class Members {
 
   // Fetches only what has changed. Returns false if that does not suffice, or if the lists need a repair.
   private async update(withReads: boolean, mayWait = true): Promise<boolean> {
-    const { listed, version: { changes: after }, writer: { access } } = this;
-    if (!listed || this.isLarge || this.disputes.added.length + this.disputes.removed.length > 0) return false;
+    const { listed, version: { changes: after }, writer: { access }, isLarge } = this;
+    if (!listed || this.disputes.added.length + this.disputes.removed.length > 0) return false;
     const [request, restoreDate] = [++this.requests, access.recovery?.restoreDate];
-    const routed = await this.fetchSummary();
+    const routed = await this.services.transport.call<wire.Members>('GET', `${this.path}?summary=true${isLarge ? '&digest=true' : ''}`);
     if (!routed.digest || routed.departed) return false;
     await this.changes.refresh();
     const { count, suspended } = this.changes;
     const delta = await fetchDelta(listed, this.changes.listChanged(after), {
       queryResource: (query) => retry(() => access.queryResource(query)), accountOf: (a) => accountOf(a, this.space),
-    });
+    }, isLarge);
     if (request !== this.requests) return true; // a later request does the work
     if (access.recovery?.restoreDate !== restoreDate || (routed.group ?? '') !== (access.current?.group?.id ?? '')) return false;
     if (delta) this.adoptList(delta.members, this.space.peer ? [] : suspended, count);
