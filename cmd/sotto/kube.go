@@ -19,7 +19,7 @@ type kubeCommand struct {
 }
 
 type kubeSecrets struct {
-	Dir     string `arg:"" help:"Directory to create. It receives core, kms and identity."`
+	Dir     string `arg:"" help:"Directory to create. It receives core, kms and identity." placeholder:"DIR"`
 	Domain  string `required:"" help:"Email domain of the organization: the chart's value domain." placeholder:"DOMAIN"`
 	Release string `default:"sotto" help:"Name of the Helm release (default: sotto)." placeholder:"NAME"`
 }
@@ -34,7 +34,7 @@ func (c kubeSecrets) Run(env environment) error {
 }
 
 type kubeDatabases struct {
-	Dir string `arg:"" help:"Directory that 'sotto kube secrets' has created."`
+	Dir string `arg:"" help:"Directory that 'sotto kube secrets' has created." placeholder:"DIR"`
 	postgresFlags
 	For []string `default:"core,kms,identity,sip" enum:"core,kms,identity,sip" help:"Components that get a database (default: core,kms,identity,sip)." placeholder:"NAME"`
 }
@@ -47,8 +47,8 @@ func (c kubeDatabases) Run(env environment) error {
 }
 
 type kubeVerifierToken struct {
-	From string `arg:"" help:"File with the relay token of the KMS."`
-	To   string `arg:"" help:"File to write."`
+	From string `arg:"" help:"File with the relay token of the KMS." placeholder:"FILE"`
+	To   string `arg:"" help:"File to write." placeholder:"FILE"`
 }
 
 // Run writes the token.
@@ -69,8 +69,8 @@ func (c kubeProbe) Run() error {
 }
 
 type kubeCopySecret struct {
-	From string `arg:"" help:"File to read."`
-	To   string `arg:"" help:"File to create. If it exists, it must have the same content."`
+	From string `arg:"" help:"File to read." placeholder:"FILE"`
+	To   string `arg:"" help:"File to create. If it exists, it must have the same content." placeholder:"FILE"`
 }
 
 // Run copies the file.

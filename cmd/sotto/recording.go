@@ -69,7 +69,7 @@ func (c recordingServe) Run(env environment) error {
 type recordingExport struct {
 	location
 	Recording string `arg:"" type:"existingdir" help:"Directory of the recording. Its other parts are found beside it."`
-	Output    string `arg:"" help:"File to create, if the name ends in .mp4. Otherwise a directory to create: with --service for the decrypted tracks of this part, and without it for meeting.mp4."`
+	Output    string `arg:"" help:"File to create, if the name ends in .mp4. Otherwise a directory to create: with --service for the decrypted tracks of this part, and without it for meeting.mp4." placeholder:"FILE"`
 	Layout    string `default:"grid" enum:"grid,speaker" help:"Layout of the cameras: grid or speaker. A shared screen always takes the main area."`
 	MaxBytes  int64  `help:"Fail if the video reaches this size (default: no limit)." placeholder:"N"`
 	Service   string `and:"account" help:"Name of the KMS service account to decrypt as. Only an encrypted recording needs one." placeholder:"NAME"`

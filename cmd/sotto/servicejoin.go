@@ -62,7 +62,7 @@ func (f inviteFlags) invite(env environment, service datadir.Kind, sealKey strin
 
 type joinFlags struct {
 	instanceFlags
-	Bundle         string `arg:"" optional:"" help:"File with the output of the invite command (default: standard input)."`
+	Bundle         string `arg:"" optional:"" help:"File with the output of the invite command (default: standard input)." placeholder:"FILE"`
 	Force          bool   `xor:"mode" help:"Rename this node's own secrets and SQLite database if they are in the way."`
 	ReplaceSecrets bool   `xor:"mode" help:"Use no bundle: make the secrets that this node has or generates those of the service, after a loss or theft. The other nodes must join again."`
 }

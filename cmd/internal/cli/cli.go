@@ -87,6 +87,7 @@ func (p Program) Execute(args []string, env Environment) (code int) {
 	if err != nil {
 		panic(err) // the command structs are invalid
 	}
+	guardPaths(parser.Model.Node)
 	command, err := parser.Parse(expandAliases(longFlags(args)))
 	if err != nil {
 		fmt.Fprintf(env.Err, "%s: %v\n", p.Edition, err)

@@ -29,7 +29,7 @@ func (configPrint) Run(env Environment) error {
 }
 
 type configCheck struct {
-	File      string `arg:"" optional:"" help:"Configuration file (default: the variable SOTTO_CONFIG, /etc/sotto/sotto.toml if it exists, or only the environment)."`
+	File      string `arg:"" optional:"" help:"Configuration file (default: the variable SOTTO_CONFIG, /etc/sotto/sotto.toml if it exists, or only the environment)." placeholder:"FILE"`
 	Data      string `help:"Data directory; overrides server.data_dir." placeholder:"DIR"`
 	Effective bool   `help:"Print every value with its source, and with secrets masked."`
 	Offline   bool   `help:"Do not check certificates, directories and addresses: the configuration is for another machine."`

@@ -12,7 +12,7 @@ import (
 )
 
 type configImport struct {
-	File   string `arg:"" help:"coturn's configuration file."`
+	File   string `arg:"" help:"coturn's configuration file." placeholder:"FILE"`
 	Output string `short:"o" placeholder:"FILE" help:"Write to this new file, readable only by its owner, instead of standard output."`
 }
 

@@ -39,8 +39,8 @@ func (c awaitJoin) Run(env cli.Environment) error {
 }
 
 type setZone struct {
-	From        string `arg:"" help:"File to read."`
-	To          string `arg:"" help:"File to write."`
+	From        string `arg:"" help:"File to read." placeholder:"FILE"`
+	To          string `arg:"" help:"File to write." placeholder:"FILE"`
 	Zone        string `env:"POD_ZONE" help:"Zone of the pod." placeholder:"ZONE"`
 	Node        string `env:"NODE_NAME" help:"Name of the pod's Kubernetes node." placeholder:"NAME"`
 	Credentials string `help:"Directory with a service account's token and ca.crt. Without --zone, the API server is asked for the node's zone." placeholder:"DIR"`

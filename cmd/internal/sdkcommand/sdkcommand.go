@@ -10,7 +10,7 @@ import (
 
 // Command writes the npm package that the binary embeds.
 type Command struct {
-	File string `arg:"" help:"The file to write, such as sotto-sdk.tgz. Install it with npm install FILE."`
+	File string `arg:"" help:"The file to write, such as sotto-sdk.tgz. Install it with npm install FILE." placeholder:"FILE"`
 }
 
 // Run writes the package.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 // system stops responding, or else after DefaultTimeout. All later ones then fail at once, so that the command
 // neither waits for each file nor goes on with a partial view. A nil Source only applies DefaultTimeout.
 type Source struct {
-	Path string // of a directory or a file; empty for a bucket
+	Paths []string // of a directory or of files; none for a bucket
 
 	stalled atomic.Bool
 }
@@ -46,8 +47,8 @@ func (s *Source) newPlace(place Place) *timedPlace {
 func (s *Source) watch(parent context.Context) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(parent)
 	slow := time.AfterFunc(mount.ShortWait, func() {
-		for s.Path != "" {
-			if mount.Probe(s.Path, mount.LongWait) != nil {
+		for len(s.Paths) > 0 {
+			if slices.ContainsFunc(s.Paths, func(path string) bool { return mount.Probe(path, mount.LongWait) != nil }) {
 				cancel(ErrStalled)
 			}
 			if !run.Sleep(ctx, mount.ShortWait) {

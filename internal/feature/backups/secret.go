@@ -10,6 +10,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
 const maxKeyFileBytes = 16 << 20
@@ -40,6 +41,11 @@ func (s Secret) readKeys() ([]byte, error) {
 
 // readSecretFile returns the content of a file, or of standard input for the name "-".
 func readSecretFile(name string) ([]byte, error) {
+	if name != "-" { // a restore reads the seal key long after its flags were checked
+		if err := mount.Probe(name, mount.LongWait); err != nil {
+			return nil, err
+		}
+	}
 	file, err := recoverykit.Open(name)
 	if err != nil {
 		return nil, err

@@ -55,7 +55,9 @@ func (c *RestoreConfig) openSource() error {
 	if c.source, c.fromDirectory = new(destination.Source), false; isBucket(c.From) || c.From == "" {
 		return nil
 	}
-	c.source.Path = c.From
+	if c.source.Paths = []string{c.From}; c.Full != "" { // it may be on another share
+		c.source.Paths = append(c.source.Paths, c.Full)
+	}
 	if probeDestination(c.From, mount.LongWait) != nil {
 		return c.explainStall()
 	}
@@ -67,6 +69,9 @@ func (c *RestoreConfig) openSource() error {
 }
 
 func (c RestoreConfig) explainStall() error {
+	if c.Full != "" {
+		return fmt.Errorf("%s or %s: %w; check its server and the network, or name other copies with --from and --full", c.From, c.Full, destination.ErrStalled)
+	}
 	return fmt.Errorf("%s: %w; check its server and the network, or name another copy with --from", c.From, destination.ErrStalled)
 }
 

@@ -60,7 +60,7 @@ func (v recordingDelete) Run(c *ctl.Client) error {
 
 type recordingDownload struct {
 	ID     string `arg:"" help:"ID of the recording."`
-	File   string `arg:"" optional:"" help:"File to create (default: ID.mp4, or ID.zip if the server cannot make a video). A name that ends in .zip selects the tracks."`
+	File   string `arg:"" optional:"" help:"File to create (default: ID.mp4, or ID.zip if the server cannot make a video). A name that ends in .zip selects the tracks." placeholder:"FILE"`
 	Tracks bool   `help:"Download the tracks as a ZIP archive instead of the video."`
 }
 
