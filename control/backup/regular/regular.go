@@ -97,8 +97,9 @@ type Config struct {
 	Internal struct {
 		GetLine       func(context.Context) (lineage.Line, error) // nil: the original line
 		DetectOverlap bool                                        // fill in Status.Overlap
-		// BeginLine returns the line that replaces one with backups which this machine has forgotten. It may be nil.
-		BeginLine func(ctx context.Context, parent lineage.Line, from, now time.Time) (lineage.Line, error)
+		// RecordRewind is told of backups of a line that this machine has forgotten, and returns the line to
+		// continue with. It may be nil.
+		RecordRewind func(context.Context, lineage.Line, lineage.Rewind) (lineage.Line, error)
 	}
 }
 
@@ -120,6 +121,9 @@ type Keeper struct {
 
 	line      lineage.Line
 	unchecked int64 // incremental backups since their full one was read
+
+	attempted bool      // Status.Gaps has recorded a backup since Open
+	previous  time.Time // of the attempt before the present one
 }
 
 // memory is what is kept over a restart, with what opens the backups since the last full one.
@@ -164,8 +168,8 @@ func Open(cfg Config) (*Keeper, error) {
 	if k.status, err = Read(cfg.Dir, cfg.Where); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		k.log.Warn("cannot read the backup status", "err", err)
 	}
-	if k.status.Checked.IsZero() { // any attempt may have stored a backup
-		k.advanceChecked(pickLater(k.status.Tried, k.status.Running))
+	if k.previous = k.status.getLastAttempt(); k.status.Checked.IsZero() && cfg.Internal.RecordRewind != nil { // any attempt may have stored a backup
+		k.status.Checked = pickLater(k.status.Tried, k.status.Running)
 	}
 	return k, nil
 }
@@ -225,7 +229,7 @@ func (k *Keeper) Step(ctx context.Context, now time.Time) (next time.Time) {
 func (k *Keeper) runBackup(ctx context.Context, reading time.Time) time.Time {
 	now, s := reading.UTC().Truncate(time.Second), &k.status // as in names; reading keeps its monotonic part
 	retentionTime := k.advanceClock(reading)
-	s.Running = now
+	k.previous, s.Running = s.getLastAttempt(), now
 	k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where))
 	name, size, err := k.backUpReclaiming(ctx, now, retentionTime)
 	if ctx.Err() != nil {
@@ -233,7 +237,7 @@ func (k *Keeper) runBackup(ctx context.Context, reading time.Time) time.Time {
 	}
 	k.tell("backup", err)
 	if err == nil { // the rest of the set need not wait for the remaining steps
-		k.advanceChecked(now)
+		k.recordAttempt(k.loadGaps(nil, now), now)
 		s.Stored, s.SignedFile, s.Signer = time.Now().UTC(), "", ""
 		if key := k.cfg.Source.SigningKey; key != nil {
 			s.SignedFile, s.Signer = name.String(), fmt.Sprintf("%x", key.Public())

@@ -3,6 +3,7 @@ package regular
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -10,75 +11,117 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/lineage"
 )
 
-// checkRewind begins a line if the destination has backups of the present one that this machine has
-// forgotten, as after its return from an image. Its next backup would otherwise supersede them.
+const (
+	// lateness is how long after its time a scheduled backup may begin without leaving a gap.
+	lateness = time.Minute
+	// anyLength makes gaps.split keep no earlier part.
+	anyLength = time.Duration(math.MaxInt64)
+)
+
+// checkRewind reports backups of the present line that this machine has forgotten, as after its return
+// from an image. Its next backup would otherwise supersede them.
 func (k *Keeper) checkRewind(ctx context.Context, now time.Time) error {
-	forgotten, checked := k.findForgotten(ctx, now)
-	if !forgotten.IsZero() {
-		from := k.getRemembered()
-		line, err := k.cfg.Internal.BeginLine(ctx, k.line, from, now)
+	names := k.listForCheck(ctx)
+	forgotten := k.findForgotten(ctx, names, now)
+	if len(names) == 0 || ctx.Err() != nil { // the destination is not mounted, or some headers were not read
+		return nil
+	}
+	list := k.loadGaps(names, now)
+	if len(forgotten) > 0 {
+		rewind := describeRewind(list, forgotten, now)
+		line, err := k.cfg.Internal.RecordRewind(ctx, k.line, rewind)
 		if err != nil {
-			return fmt.Errorf("the destination has later backups than this machine remembers; begin a new line: %w", err)
+			return fmt.Errorf("the destination has backups that this machine does not remember; record the rewind: %w", err)
 		}
-		k.log.Error("this machine went back in time, or has a clone: the destination has later backups than it remembers",
-			"remembered", from, "newest", forgotten, "their_line", lineage.FormatID(k.line.ID), "new_line", line.ID)
+		k.log.Error("this machine went back in time, or has a clone: the destination has backups that it does not remember", "of", k.cfg.Of,
+			"remembered", rewind.From, "newest", rewind.Forgotten, "their_line", lineage.FormatID(k.line.ID), "line", lineage.FormatID(line.ID))
+		if line.ID == k.line.ID { // they would be found again
+			for _, t := range forgotten {
+				list = list.split(t, anyLength)
+			}
+		}
 		k.line = line
 	}
-	if !checked.IsZero() { // before the upload, which may be stored although the attempt never ends
-		k.status.Checked = checked
-		k.tell("saving the backup status", k.status.write(k.cfg.Dir, k.cfg.Where))
-	}
+	k.recordAttempt(list, now) // before the upload, which may be stored although the attempt never ends
+	k.tell("saving the backup status", k.status.write(k.cfg.Dir, k.cfg.Where))
 	return nil
 }
 
 // isRewound reports whether a backup would begin a line now.
 func (k *Keeper) isRewound(ctx context.Context, now time.Time) bool {
-	if k.cfg.Internal.BeginLine == nil || k.status.Checked.IsZero() || k.loadLine(ctx) != nil {
-		return false
-	}
-	forgotten, _ := k.findForgotten(ctx, now)
-	return !forgotten.IsZero()
+	return k.cfg.Follow == nil && !k.status.Checked.IsZero() && k.loadLine(ctx) == nil && len(k.findForgotten(ctx, k.listForCheck(ctx), now)) > 0
 }
 
-// findForgotten returns the time of the line's newest backup if this machine does not remember it, and the
-// next value of Status.Checked. Both are zero if the destination shows no backups, as when it is not mounted.
-func (k *Keeper) findForgotten(ctx context.Context, now time.Time) (forgotten, checked time.Time) {
-	if k.cfg.Internal.BeginLine == nil {
-		return forgotten, checked
+// listForCheck returns the destination's backups, oldest first. It returns none if the Keeper does not look
+// for rewinds, or cannot list them.
+func (k *Keeper) listForCheck(ctx context.Context) []backup.Name {
+	if k.cfg.Internal.RecordRewind == nil {
+		return nil
 	}
 	incremental, full, err := k.listBackups(ctx)
-	if err != nil || len(incremental)+len(full) == 0 {
-		return forgotten, checked
+	if err != nil {
+		return nil
 	}
-	remembered, index := k.getRemembered(), lineage.NewIndex(k.cfg.Place)
-	isOwn := func(n backup.Name) bool {
-		origin, known := index.FindOrigin(ctx, n)
-		return known && origin.Installation == k.installation && origin.ID == k.line.ID
-	}
-	checked = now
-	for _, n := range slices.Concat(incremental, full) {
-		switch ahead := n.Made.Sub(now); {
-		case ahead > 0: // the clock was set back, and must not catch up with a backup that then looks forgotten
-			if ahead <= day && isOwn(n) {
-				checked = pickLater(checked, n.Made)
-			}
-		case !remembered.IsZero() && n.Made.After(pickLater(remembered, forgotten)) && isOwn(n):
-			forgotten = n.Made
-		}
-	}
-	if ctx.Err() != nil { // some headers were not read
-		return time.Time{}, time.Time{}
-	}
-	return forgotten, checked
+	return slices.SortedFunc(slices.Values(slices.Concat(incremental, full)), func(a, b backup.Name) int { return a.Made.Compare(b.Made) })
 }
 
-// getRemembered includes Status.Made, because a node with an earlier release reports no Status.Checked.
-func (k *Keeper) getRemembered() time.Time { return pickLater(k.status.Checked, k.status.Made) }
-
-func (k *Keeper) advanceChecked(to time.Time) {
-	if k.cfg.Internal.BeginLine != nil {
-		k.status.Checked = pickLater(k.status.Checked, to)
+// findForgotten returns the times of the line's backups that lie in a gap, whatever the clock says.
+func (k *Keeper) findForgotten(ctx context.Context, names []backup.Name, now time.Time) (forgotten []time.Time) {
+	list, index := k.loadGaps(names, now), lineage.NewIndex(k.cfg.Place)
+	for _, n := range names {
+		if list.find(n.Made) < 0 {
+			continue
+		}
+		if origin, known := index.FindOrigin(ctx, n); known && origin.Installation == k.installation && origin.ID == k.line.ID {
+			forgotten = append(forgotten, n.Made)
+		}
 	}
+	return forgotten
+}
+
+// loadGaps returns the stored gaps, less what another node or an earlier release has added to the status.
+// Without any, the backups that are dated ahead count as this machine's, whose clock was then set back.
+func (k *Keeper) loadGaps(names []backup.Name, now time.Time) gaps {
+	if list := parseGaps(k.status.Gaps); len(list) > 0 {
+		if slices.ContainsFunc(names, func(n backup.Name) bool { return n.Made.Equal(k.previous) }) {
+			list = list.split(k.previous, 0) // an interrupted upload to a destination that was empty
+		}
+		return list.split(k.status.Made, anyLength).split(k.status.Checked, anyLength)
+	}
+	remembered := pickLater(k.status.Checked, k.status.Made)
+	if remembered.IsZero() {
+		remembered = now
+	}
+	list := gaps{{remembered.Unix(), endOfTime}}
+	for _, n := range names {
+		if n.Made.After(now) {
+			list = list.split(n.Made, k.cfg.Every+lateness)
+		}
+	}
+	return list
+}
+
+// recordAttempt keeps the gap before a backup if the machine may have returned from an image in it: the
+// process has started, or a scheduled backup is missing.
+func (k *Keeper) recordAttempt(list gaps, now time.Time) {
+	if k.cfg.Internal.RecordRewind == nil {
+		return
+	}
+	var usual time.Duration
+	if k.attempted {
+		usual = k.cfg.Every + lateness
+	}
+	k.status.Gaps, k.status.Checked, k.attempted = list.split(now, usual).format(), now, true
+}
+
+// describeRewind needs the sorted times of at least one forgotten backup.
+func describeRewind(list gaps, forgotten []time.Time, now time.Time) lineage.Rewind {
+	newest := forgotten[len(forgotten)-1]
+	rewind := lineage.Rewind{From: time.Unix(list[list.find(forgotten[0])].after, 0).UTC(), Forgotten: newest, Noticed: now}
+	if end := time.Unix(list[list.find(newest)].before, 0).UTC(); !end.After(now) {
+		rewind.Resumed = end
+	}
+	return rewind
 }
 
 func pickLater(a, b time.Time) time.Time {

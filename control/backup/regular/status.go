@@ -38,8 +38,17 @@ type Status struct {
 	Overlap string `json:"overlap,omitempty"`
 	// Unusable is the name of the last full backup that was found missing or damaged.
 	Unusable string `json:"unusable,omitempty"`
-	// Checked is the time up to which the Keeper knows of all backups of its line in the destination.
+	// Checked is when the Keeper last looked for backups of its line that it has not made. Gaps has the
+	// periods in which it made none, in a format that may change.
 	Checked time.Time `json:"checked,omitzero"`
+	Gaps    string    `json:"gaps,omitempty"`
+}
+
+func (s Status) getLastAttempt() time.Time {
+	if s.Running.IsZero() {
+		return s.Tried
+	}
+	return s.Running
 }
 
 // Read returns how the backups in a place are, by the folder and the place of a Config. The folder may be another user's.

@@ -63,12 +63,13 @@ func (x *Index) ListSpans(ctx context.Context, names []backup.Name) (spans []Spa
 
 // Overlaps reports whether each of two lines of one installation has a backup from after the other began.
 func (s Span) Overlaps(other Span) bool {
-	return s.Installation == other.Installation && s.ID != other.ID && s.beganBefore(other.Times[0]) && other.beganBefore(s.Times[0])
+	return s.Installation == other.Installation && s.ID != other.ID && s.lacksBackupOf(other) && other.lacksBackupOf(s)
 }
 
-func (s Span) beganBefore(t time.Time) bool {
-	if s.Rewound && s.From.Before(t) { // nobody chose to give up the later backups
+func (s Span) lacksBackupOf(other Span) bool {
+	if s.Rewound && slices.ContainsFunc(other.Times, func(t time.Time) bool { return !s.Inherits(t) }) { // nobody chose to give them up
 		return true
 	}
+	t := other.Times[0]
 	return s.Began.Before(t) || s.Times[len(s.Times)-1].Before(t) // the clock may have been ahead at the restore
 }

@@ -37,6 +37,8 @@ type Line struct {
 	Standalone bool `json:"standalone,omitempty"`
 	// Rewound marks a line that no restore began: at Began, the machine found that it had gone back to From.
 	Rewound bool `json:"rewound,omitempty"`
+	// Resumed is set if the machine found that late: the parent's backups from then on are its own.
+	Resumed time.Time `json:"resumed,omitzero"`
 }
 
 // Begin returns a new line.

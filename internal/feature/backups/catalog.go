@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"iter"
 	"path/filepath"
 	"slices"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/internal/store/outage"
 )
 
 const (
@@ -144,6 +146,18 @@ func (c *catalog) findBefore(limit time.Time) (backup.Name, bool) {
 		return c.names[i], true
 	}
 	return backup.Name{}, false
+}
+
+// findLost yields the last backup with changes that each rewind has lost, and the value of --at for its set.
+func (c *catalog) findLost(rewinds []outage.Rewind) iter.Seq2[backup.Name, time.Time] {
+	return func(yield func(backup.Name, time.Time) bool) {
+		for _, rewind := range rewinds {
+			noticed := rewind.Noticed.Truncate(time.Second)
+			if last, found := c.findBefore(noticed); found && last.Made.After(rewind.KeptUntil) && !yield(last, noticed.Add(-time.Second)) {
+				return
+			}
+		}
+	}
 }
 
 // suggestEarlier returns the remedy for an unusable backup, given its time.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/lineage"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -49,20 +48,18 @@ func (l *currentLine) load(ctx context.Context) (lineage.Line, error) {
 
 // recordRewind begins a line for a machine that went back in time, unless another destination has
 // already led to that. The database is told first, so that no interruption loses the fault.
-func (l *currentLine) recordRewind(ctx context.Context, parent lineage.Line, from, now time.Time) (lineage.Line, error) {
+func (l *currentLine) recordRewind(ctx context.Context, parent lineage.Line, r lineage.Rewind) (lineage.Line, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if line, err := l.load(ctx); err != nil || line.ID != parent.ID {
 		return line, err
 	}
 	if db := l.target.Running; db != nil {
-		if err := store.RecordRewind(ctx, db, from, now); err != nil {
+		if err := store.RecordRewind(ctx, db, r.From, r.FindEnd()); err != nil {
 			return parent, err
 		}
 	}
-	line := lineage.Begin(parent.ID, from, pickLater(now, parent.Began.Add(time.Second)))
-	line.Rewound = true
-	if err := l.target.writeLine(line); err != nil {
+	if err := l.target.writeLine(r.BeginLine(parent)); err != nil {
 		return parent, err
 	}
 	return l.load(ctx)

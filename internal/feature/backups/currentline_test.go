@@ -81,6 +81,73 @@ func TestImageBeginsALine(t *testing.T) {
 	})
 }
 
+func TestImageIsNoticedWhenItsDiskReturns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, image, repairs := newHistory(t, 0), t.TempDir(), 0
+		m := h.machines[0]
+		swapDisks := func() {
+			must.Succeed(t, os.Rename(h.to, h.to+".away"), os.Rename(h.to+".other", h.to), os.Rename(h.to+".away", h.to+".other"))
+		}
+		must.Succeed(t, os.CopyFS(image, os.DirFS(m.node.Core.Dir)), os.CopyFS(h.to+".other", os.DirFS(h.to)))
+		imaged := m.state
+		m.work(&repairs)
+		lost := m.state.version
+		must.Succeed(t, os.RemoveAll(m.node.Core.Dir), os.CopyFS(m.node.Core.Dir, os.DirFS(image)))
+		m.state = imaged
+		swapDisks()
+		m.work(&repairs)
+		resumed, unnoticed := time.Now(), m.state.version
+		swapDisks()
+		m.work(&repairs)
+		if rewinds := store.ListRewinds(m.node.Core.Running); len(rewinds) != 1 || rewinds[0].Noticed.After(resumed) {
+			t.Errorf("rewinds %v, want one that ends before %v", rewinds, resumed)
+		}
+		if out, err := h.restore(h.newMachine(), "", false); err == nil || !strings.Contains(out, "--line original") {
+			t.Errorf("the restore does not ask:\n%s", out)
+		}
+		h.expectVersion(RestoreConfig{Line: "original"}, lost)
+
+		swapDisks() // this one has no forgotten set
+		m.work(&repairs)
+		if out := h.expectVersion(RestoreConfig{}, m.state.version); strings.Contains(out, "went back") {
+			t.Error(out)
+		}
+		h.expectVersion(RestoreConfig{Line: must.Get(m.node.Core.readLine())(t).ID, At: resumed}, unnoticed)
+	})
+}
+
+// Each bubble begins at the same time, so the second one has a clock that is behind.
+func TestImageWithASlowClock(t *testing.T) {
+	var h *history
+	var imaged state
+	var lost, repairs int
+	kept := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		<-time.After(10 * time.Minute)
+		h = newHistory(t, 0)
+		m := h.machines[0]
+		must.Succeed(t, os.CopyFS(kept+"/image", os.DirFS(m.node.Core.Dir)), os.CopyFS(kept+"/blobs", os.DirFS(string(m.blobs))))
+		imaged = m.state
+		m.work(&repairs)
+		lost = m.state.version
+		must.Succeed(t, os.Rename(h.keyFile, kept+"/key"), os.Rename(h.to, kept+"/share"))
+	})
+	synctest.Test(t, func(t *testing.T) {
+		h.T, h.keyFile = t, kept+"/key"
+		must.Succeed(t, os.MkdirAll(filepath.Dir(h.to), 0o700), os.Rename(kept+"/share", h.to)) // the status is that of a path
+		defer os.RemoveAll(filepath.Dir(filepath.Dir(h.to)))
+		m := h.newMachine()
+		m.state, m.blobs = imaged, blobDirectory(kept+"/blobs")
+		must.Succeed(t, os.CopyFS(m.node.Core.Dir, os.DirFS(kept+"/image")))
+		m.work(&repairs)
+		if out, err := h.restore(h.newMachine(), "", false); err == nil || !strings.Contains(out, "--line original") || repairs != 1 {
+			t.Errorf("after %d repairs, the restore does not ask:\n%s", repairs, out)
+		}
+		h.expectVersion(RestoreConfig{Line: "original"}, lost)
+		h.expectVersion(RestoreConfig{Line: must.Get(m.node.Core.readLine())(t).ID}, m.state.version)
+	})
+}
+
 func TestRestoreNamesTheSetBeforeARewind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, repairs := newHistory(t, 0), 0

@@ -15,7 +15,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
-	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/outage"
 )
 
@@ -41,7 +40,7 @@ type inventory struct {
 	SigningKey ed25519.PublicKey `json:"signing_key,omitempty"`
 	// Line becomes the parent of the line that a restore of this backup begins.
 	Line lineage.Line `json:"line,omitzero"`
-	// Rewinds has each time that the database went back without a restore.
+	// Rewinds has each time that the part went back without a restore.
 	Rewinds []outage.Rewind `json:"rewinds,omitempty"`
 	// Trust is, in the KMS's backup, what authenticates the other parts.
 	Trust *trustList `json:"trust,omitempty"`
@@ -64,9 +63,7 @@ func (t Target) collectAttachments() (_ map[string][]byte, err error) {
 	if inv.Line, err = t.readLine(); err != nil {
 		return nil, err
 	}
-	if t.Running != nil {
-		inv.Rewinds = store.ListRewinds(t.Running)
-	}
+	inv.Rewinds = t.listRewinds()
 	if t.fillInventory != nil {
 		if err := t.fillInventory(&inv); err != nil {
 			return nil, err

@@ -146,17 +146,17 @@ func (k *sharedKeeper) startKeeper(ctx context.Context) error {
 		if err := checkInstallation(ctx, k.db, installation); err != nil {
 			return nil, err
 		}
-		if cfg.Internal.BeginLine != nil && errors.Is(k.publishStatus(ctx), errLeaseLost) { // a database that cannot write is still backed up
+		if cfg.Internal.RecordRewind != nil && errors.Is(k.publishStatus(ctx), errLeaseLost) { // a database that cannot write is still backed up
 			return nil, errLeaseLost
 		}
 		return k.cfg.Source.Attach()
 	}
-	if begin := cfg.Internal.BeginLine; begin != nil {
-		cfg.Internal.BeginLine = func(ctx context.Context, parent lineage.Line, from, now time.Time) (lineage.Line, error) {
+	if record := cfg.Internal.RecordRewind; record != nil {
+		cfg.Internal.RecordRewind = func(ctx context.Context, parent lineage.Line, r lineage.Rewind) (lineage.Line, error) {
 			if err := k.publishStatus(ctx); err != nil { // the later backups may be those of a successor
 				return parent, err
 			}
-			return begin(ctx, parent, from, now)
+			return record(ctx, parent, r)
 		}
 	}
 	keeper, err := regular.Open(cfg)

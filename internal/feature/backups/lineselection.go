@@ -78,19 +78,20 @@ func (l *lineSelection) includes(origin lineage.Line, made time.Time) bool {
 	if len(l.spans) == 0 || isForeign || origin.Standalone != l.chosen.Standalone {
 		return true
 	}
-	line := l.chosen.Line
+	line := l.chosen
 	for range l.spans { // bounds a cycle of forged parents
 		if line.ID == origin.ID {
 			return true
 		}
-		if line.ID == "" || made.After(line.From) {
+		// A slow clock may have dated the line's own backups before those that it continues.
+		if line.ID == "" || !line.Inherits(made) || made.After(line.Times[len(line.Times)-1]) {
 			return false
 		}
 		i := findOwn(line.Parent)
 		if i < 0 { // the parent's backups have expired, but not those of a service that is turned off
 			return findOwn(origin.ID) < 0
 		}
-		line = l.spans[i].Line
+		line = l.spans[i]
 	}
 	return false
 }

@@ -105,6 +105,10 @@ func (r *restorer) restoreArchives(ctx context.Context, target Target, c *catalo
 		return err
 	}
 	r.reportListTime(target, c, list)
+	for last := range c.findLost(inv.Rewinds) {
+		fmt.Fprintf(r.out, "warning: the directory of recordings went back in time, and lost some that %s/%s lists. "+
+			"To add them, repeat the command with `--files-only --at %s`\n", c.dir, last, formatTime(last.Made))
+	}
 	m := newRecordingMirror(target, c.place, "", nil)
 	if c.manual != "" {
 		m.place = c.source.Guard(place.Folder{In: r.cfg.From, Name: target.Name})

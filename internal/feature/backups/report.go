@@ -83,13 +83,9 @@ func (r *restorer) reportRewinds(j *restoreJob) {
 	if j.catalog == nil {
 		return
 	}
-	for _, rewind := range j.inventory.Rewinds {
-		noticed := rewind.Noticed.Truncate(time.Second)
-		if last, found := j.catalog.findBefore(noticed); found && last.Made.After(rewind.KeptUntil) {
-			fmt.Fprintf(r.out, "warning: the database of %s went back in time before %s was made, and lost changes that %s has. "+
-				"To get those instead of all later ones, repeat the restore with `--at %s`\n",
-				j.target.kind().Title(), j.file, last, formatTime(noticed.Add(-time.Second)))
-		}
+	for last, at := range j.catalog.findLost(j.inventory.Rewinds) {
+		fmt.Fprintf(r.out, "warning: the data of %s went back in time before %s was made, and lost changes that %s has. "+
+			"To get those instead of all later ones, repeat the restore with `--at %s`\n", j.target.kind().Title(), j.file, last, formatTime(at))
 	}
 }
 
