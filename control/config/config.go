@@ -213,7 +213,7 @@ type KMS struct {
 	RelayTokenFile string   `toml:"relay_token_file" file:"read" doc:"File with a token of at least 16 characters that authenticates a remote KMS when it connects to this server. The token gives no access to keys. If empty, no remote KMS may connect."`
 
 	RotationDays  int `toml:"rotation_days" doc:"Days after which the child KMS replaces its master keys: the root key and the key-encryption keys. The seal key and the recovery kit stay valid. 0: no schedule."`
-	AuditKeepDays int `toml:"audit_keep_days" doc:"Days after which the child KMS moves audit records from its database into compressed files in kms/audit-archives, which backups do not contain. At least 7; 0 keeps them in the database."`
+	AuditKeepDays int `toml:"audit_keep_days" doc:"Days after which the child KMS moves audit records from its database into compressed files in kms/audit-archives, which backups include. At least 7; 0 keeps them in the database."`
 
 	KMSSyslog
 	KMSLimits

@@ -7,6 +7,8 @@ import (
 	"net/http"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/internal/feature/operations/servicechecks"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/enrollment"
@@ -90,6 +92,7 @@ func (a *installation) ExtendAPI(api *appliance.API) error {
 	checks.watchRemoteServices(a.kms, a.identity)
 	if a.kms != nil {
 		a.Rewinds.AddSource("kms", a.approvals.ReadRewinds)
+		a.Health.AddCheck(health.Interval, servicechecks.NewArchivingCheck("kms", a.approvals))
 	}
 
 	api.RecordingLibrary, api.SumVideos, api.LiveStreams, api.Sources.CaptionsToken = a.library, catalog.SumVideos, streams, captions.Token

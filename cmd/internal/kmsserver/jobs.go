@@ -2,6 +2,7 @@ package kmsserver
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
@@ -15,8 +16,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
-// startJobs starts the periodic work of the KMS.
-func (c Config) startJobs(p *service.Process, metrics *obs.Metrics, schedule rotation.Schedule, candidates candidate.Registry) {
+// startJobs starts the periodic work of the KMS. Its result says why the last archiving has stopped.
+func (c Config) startJobs(p *service.Process, metrics *obs.Metrics, schedule rotation.Schedule, candidates candidate.Registry) func() auditarchive.Stop {
+	var stop atomic.Value
+	stop.Store(auditarchive.Stop{})
 	jobs := []*periodic.Job{{
 		Name: "key_rotation", FirstDelay: time.Second, Interval: 10 * time.Minute,
 		Do:      func(ctx context.Context) error { return schedule.RotateIfDue(ctx, time.Now()) },
@@ -33,7 +36,11 @@ func (c Config) startJobs(p *service.Process, metrics *obs.Metrics, schedule rot
 		archiver := auditarchive.Archiver{Ledger: schedule.Ledger, Dir: archives, Days: c.AuditKeepDays, Shared: store.Remote(c.Database)}
 		jobs = append(jobs, &periodic.Job{
 			Name: "audit_archive", FirstDelay: time.Second, Interval: time.Hour,
-			Do:      func(ctx context.Context) error { return archiver.ArchiveDue(ctx, time.Now()) },
+			Do: func(ctx context.Context) error {
+				err := archiver.ArchiveDue(ctx, time.Now())
+				stop.Store(auditarchive.DescribeStop(err))
+				return err
+			},
 			OnError: func(err error) { p.Log.Error("old audit records stay in the database", "err", err) },
 		})
 	}
@@ -43,4 +50,5 @@ func (c Config) startJobs(p *service.Process, metrics *obs.Metrics, schedule rot
 		metrics.ExposeJob(job)
 		p.Group.Go(job.Name, job.Run)
 	}
+	return func() auditarchive.Stop { return stop.Load().(auditarchive.Stop) }
 }

@@ -244,7 +244,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		group.Go("leavers", members.Reconciler.Run)
 		obs.Expose(metrics, "sotto_kms_leavers", func() (leaver.Stats, error) { return members.Reconciler.Stats(), nil })
 	}
-	c.startJobs(p, metrics, rotation.Schedule{Ledger: ledger, Barrier: barrier, Days: c.RotationDays}, candidates)
+	getArchiving := c.startJobs(p, metrics, rotation.Schedule{Ledger: ledger, Barrier: barrier, Days: c.RotationDays}, candidates)
 	if err := p.ServeStatus(ready, runner.WithOperatorCommands(ops.New(ops.Config{
 		Keyring: keys, Ready: ready, Metrics: metrics.Handler(), Log: log,
 		Forget: func(account string) { server.Forget(account, "") }, Sealed: peers.forget, SignIns: signIns, Transfers: transfers,
@@ -261,7 +261,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 			SignedOut: func(device string) bool { return users.Admit(ctx, wire.Caller{Device: device}) != nil },
 		},
 	}.Handler()
-	if err := p.ServeSocket(c.AccountsSocket, joins.AcceptLocal(group.Context(), approvals.WithSummary(keys, approvals.WithRewinds(database, accounts)))); err != nil {
+	if err := p.ServeSocket(c.AccountsSocket, joins.AcceptLocal(group.Context(), approvals.WithSummary(keys, getArchiving, approvals.WithRewinds(database, accounts)))); err != nil {
 		return err
 	}
 	target := backups.TargetOf(service.KMSData(c.Data, c.Database))
@@ -269,7 +269,11 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err := c.Backups.Start(group, target, c.Version, log); err != nil {
 		return err
 	}
-	return c.acceptClients(group, server, keys, database, joins, log)
+	addHealth := func(s *approvals.Summary) { s.Backups, s.Archiving = string(c.checkBackups()), getArchiving() }
+	return c.acceptClients(group, server, func(ctx context.Context, to door.Relay) {
+		joins.AttachRemote(ctx, to)
+		approvals.SendReports(ctx, keys, database, addHealth, to)
+	}, log)
 }
 
 // instanceHooks passes the changes of other KMS instances to the parts that are opened after the
@@ -329,7 +333,7 @@ func (j sessionJournal) Refused(ctx context.Context, caller wire.Caller, cause k
 }
 
 // acceptClients opens the client socket and the relay connection, and prints the banner.
-func (c Config) acceptClients(group *run.Group, server *kms.Server, keys *keyring.Keyring, database *store.Store, joins *joincheck.Client, log *slog.Logger) error {
+func (c Config) acceptClients(group *run.Group, server *kms.Server, report func(context.Context, door.Relay), log *slog.Logger) error {
 	serve := func(ctx context.Context, conn link.Conn) { server.Serve(ctx, conn) }
 	var addresses []string
 	if c.Socket != "" {
@@ -345,10 +349,7 @@ func (c Config) acceptClients(group *run.Group, server *kms.Server, keys *keyrin
 		return err
 	}
 	for _, relay := range relays {
-		relay.Report = func(ctx context.Context, to door.Relay) {
-			joins.AttachRemote(ctx, to)
-			approvals.SendReports(ctx, keys, database, func() string { return string(c.checkBackups()) }, to)
-		}
+		relay.Report = report
 		group.Go("relay "+relay.URL(), relay.Serve(serve))
 		addresses = append(addresses, relay.URL())
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/auth/servicekey"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
 	"github.com/sotto-edge/sotto/internal/kms/pilotlink"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -22,7 +23,8 @@ import (
 func KMSData(dir, database string) *supervisor.Data {
 	return &supervisor.Data{
 		Name: "kms", Dir: dir, Database: database, Domains: append(keyring.Domains(), sharedstate.Domain, servicesettings.Domain),
-		Files: []string{"static-seed", "certificate.pem", "certificate-key.pem", "issuers.pem"},
+		Files:    []string{"static-seed", "certificate.pem", "certificate-key.pem", "issuers.pem"},
+		Archives: &supervisor.Archives{Dir: auditarchive.LocateDirectory(""), Check: auditarchive.CheckRestored},
 	}
 }
 

@@ -33,18 +33,19 @@ const (
 
 // The kinds of advice, which never changes the status of /readyz.
 const (
-	BackupNotConfigured Kind = "backup_not_configured"
-	BackupFailed        Kind = "backup_failed"
-	CertificateWarning  Kind = "certificate_warning"
-	DomainsDiffer       Kind = "domains_differ"
-	PortCollision       Kind = "port_collision"
-	RecoveryKitOutdated Kind = "recovery_kit_outdated"
-	SealKeyBesideData   Kind = "seal_key_beside_data"
-	StorageLow          Kind = "storage_low"
-	TrunkFailing        Kind = "trunk_failing"
-	UpdateAvailable     Kind = "update_available"
-	UpdateCheckFailed   Kind = "update_check_failed"
-	UpgradeFailed       Kind = "upgrade_failed"
+	AuditArchivingStopped Kind = "audit_archiving_stopped"
+	BackupNotConfigured   Kind = "backup_not_configured"
+	BackupFailed          Kind = "backup_failed"
+	CertificateWarning    Kind = "certificate_warning"
+	DomainsDiffer         Kind = "domains_differ"
+	PortCollision         Kind = "port_collision"
+	RecoveryKitOutdated   Kind = "recovery_kit_outdated"
+	SealKeyBesideData     Kind = "seal_key_beside_data"
+	StorageLow            Kind = "storage_low"
+	TrunkFailing          Kind = "trunk_failing"
+	UpdateAvailable       Kind = "update_available"
+	UpdateCheckFailed     Kind = "update_check_failed"
+	UpgradeFailed         Kind = "upgrade_failed"
 )
 
 var (
@@ -57,7 +58,7 @@ var (
 	}
 	adviceKinds = []Kind{
 		BackupNotConfigured, BackupFailed, CertificateWarning, DomainsDiffer, PortCollision, SealKeyBesideData,
-		UpdateAvailable, UpdateCheckFailed, UpgradeFailed, RecoveryKitOutdated, TrunkFailing, StorageLow,
+		UpdateAvailable, UpdateCheckFailed, UpgradeFailed, RecoveryKitOutdated, TrunkFailing, StorageLow, AuditArchivingStopped,
 	}
 )
 

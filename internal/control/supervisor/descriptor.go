@@ -70,6 +70,16 @@ type Data struct {
 	// Optional means that the service may have been turned on or off since the last backup, so a
 	// restore looks for its backup in both cases and does not insist on one.
 	Optional bool
+	// Archives is nil unless the service moves audit records from its database into files.
+	Archives *Archives
+}
+
+// Archives describes files with audit records. They never change, so scheduled backups copy each one once.
+type Archives struct {
+	Dir string // relative to Data.Dir
+	// Check compares the files in a directory with a database. It returns the number of records that
+	// precede the oldest file, and fails if later ones are missing.
+	Check func(ctx context.Context, database store.Config, dir string) (absent int64, err error)
 }
 
 // HasDatabase reports whether the service has a database, and not only files.

@@ -88,6 +88,9 @@ func answerCall(ctx context.Context, conn *reversehttp.Conn, followers []*follow
 			case f.calls <- c:
 				<-c.done
 			case <-time.After(idleInterval): // another node holds the lease
+				if f.audit != nil {
+					f.audit.copyIfDue(ctx, f.openThrough(c))
+				}
 			}
 		}
 	}
@@ -98,6 +101,23 @@ type follower struct {
 	local   place.Folder // the destination and the subdirectory
 	calls   chan *call
 	current atomic.Pointer[call]
+	audit   *auditCopier // nil: the service has no audit archives
+}
+
+// open returns a directory of the service. Any but its Keeper's lasts only for the current call.
+func (f *follower) open(dir string) (destination.Place, error) {
+	if dir == f.local.Name {
+		return f, nil
+	}
+	return f.openThrough(f.current.Load())(dir)
+}
+
+func (f *follower) openThrough(c *call) func(dir string) (destination.Place, error) {
+	return func(dir string) (destination.Place, error) {
+		other := &follower{local: place.Folder{In: f.local.In, Name: dir}}
+		other.current.Store(c)
+		return other, nil
+	}
 }
 
 func (f *follower) getOrder() order { return f.current.Load().order }

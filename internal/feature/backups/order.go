@@ -79,7 +79,7 @@ func (d *writer) newOrderHandler(service string, o order) http.HandlerFunc {
 
 func (d *writer) serveFiles(w http.ResponseWriter, r *http.Request, service string) error {
 	ctx, dir, name := r.Context(), r.URL.Query().Get("dir"), r.URL.Query().Get("name")
-	if own := service + "/" + nodePrefix + d.node; dir != service && dir != own && dir != own+"/database" {
+	if own := service + "/" + nodePrefix + d.node; dir != service && dir != own && dir != own+"/database" && dir != service+"/"+auditDir {
 		return fmt.Errorf("%q is not a directory of %s", dir, service)
 	}
 	files, err := d.open(dir)
@@ -92,6 +92,8 @@ func (d *writer) serveFiles(w http.ResponseWriter, r *http.Request, service stri
 			return err
 		}
 		return json.NewEncoder(w).Encode(sizes)
+	case dir == service+"/"+auditDir && r.Method == http.MethodPut && auditCopyName().MatchString(name):
+		return putStream(ctx, files, d.stateDir, name, r.Body)
 	case parsed.Of != service || parsed.String() != name:
 		return fmt.Errorf("%q is not a backup of %s", name, service)
 	case r.Method == http.MethodPut:

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -255,6 +256,13 @@ func (r *restorer) restoreFiles(ctx context.Context, targets []Target) (err erro
 		err = restoreBlobs(ctx, r.cfg, targets[0], r.out)
 	}
 	for _, t := range targets {
+		switch j := r.findJob(t.Name); {
+		case t.archives == nil:
+		case j != nil:
+			err = errors.Join(err, r.restoreAuditArchives(ctx, j))
+		case r.cfg.FilesOnly && t.enabled && r.cfg.FromDestination():
+			err = errors.Join(err, r.fetchAuditArchives(ctx, t, filepath.Join(t.Dir, t.archives.Dir), t.asOwner))
+		}
 		t.enabled = t.enabled || r.cfg.FilesOnly && trial.IsCopy(t.Dir) // its configuration has no [backup] section
 		if t.enabled = t.enabled || slices.Contains(r.set.Parts, t.Name); t.recordings != "" && (t.enabled || r.cfg.Node != "") {
 			err = errors.Join(err, r.restoreRecordings(ctx, t))

@@ -112,7 +112,7 @@ func (s Schedule) startFollowers(group *run.Group, service Target, dataDir, vers
 					return err
 				}
 			}
-			r := route{to: to, node: node, open: func(string) (destination.Place, error) { return f, nil }, getOrder: f.getOrder, follower: f}
+			r := route{to: to, node: node, open: f.open, getOrder: f.getOrder, follower: f}
 			if err := s.startKeeper(group, target, r, version, log); err != nil {
 				return err
 			}
@@ -143,6 +143,16 @@ func (s Schedule) startKeeper(group *run.Group, target Target, r route, version 
 	keeper, err := regular.Open(cfg)
 	if err != nil {
 		return err
+	}
+	if audit := newAuditCopier(target, cfg); r.follower != nil {
+		r.follower.audit = audit
+	} else if audit != nil && store.Remote(target.Store.Database) {
+		group.Go("audit archives to "+r.to, func(ctx context.Context) error {
+			for run.Sleep(ctx, time.Minute) {
+				audit.copyIfDue(ctx, r.open)
+			}
+			return nil
+		})
 	}
 	group.Go("backup to "+r.to, func(ctx context.Context) error {
 		switch {
@@ -185,6 +195,9 @@ func (s Schedule) configureKeeper(target Target, r route, version string, log *s
 	}
 	if target.recordings != "" {
 		scheduleRecordings(&cfg, target, version)
+	}
+	if audit := newAuditCopier(target, cfg); audit != nil {
+		cfg.Supplement = func(ctx context.Context) error { return audit.copyMissing(ctx, r.open) }
 	}
 	switch {
 	case r.follower != nil:

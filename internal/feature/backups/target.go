@@ -42,6 +42,7 @@ type Target struct {
 	alone         bool                   // as in inventory
 	serviceDirs   []string               // in the appliance's target: the names of its services' directories
 	nodeFiles     []string               // as in supervisor.Data
+	archives      *supervisor.Archives   // as in supervisor.Data
 	node          string                 // set by AssignNode
 	recordings    string                 // the directory of recordings, in their target
 	stateDir      string                 // of scheduled backups; empty: the default in Dir
@@ -63,7 +64,10 @@ var installationFile = filepath.Join(datadir.BackupState(""), regular.Installati
 
 // TargetOf returns the target of a service.
 func TargetOf(data *supervisor.Data) Target {
-	return Target{Name: data.Name, Dir: data.Dir, Store: data.Store(), Files: slices.Concat(data.Files, data.NodeFiles), nodeFiles: data.NodeFiles, ownUser: true}
+	return Target{
+		Name: data.Name, Dir: data.Dir, Store: data.Store(), Files: slices.Concat(data.Files, data.NodeFiles), nodeFiles: data.NodeFiles,
+		archives: data.Archives, ownUser: true,
+	}
 }
 
 // AssignNode makes a restore of only this target select the backups of the cluster member that has the

@@ -137,7 +137,9 @@ func (c WriteConfig) writePart(ctx context.Context, target Target, recipients []
 	var m backup.Manifest
 	err = target.asOwner(func() (err error) {
 		source := target.source(c.Version)
-		source.Now = time.Now()
+		if source.Now = time.Now(); target.archives != nil { // it has no destination to share them in
+			source.Files = append(source.Files, target.archives.Dir)
+		}
 		if m, err = backup.Write(ctx, part, source, recipients...); err == nil && target.hasDatabase() {
 			err = target.getLossMarker().Probe(ctx) // another node may have created the tables again
 		}

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -36,16 +37,19 @@ type Summary struct {
 	Backups string `json:"backups,omitempty"`
 	// Rewinds has those of the database. See [Reader.ReadRewinds].
 	Rewinds []outage.Rewind `json:"rewinds,omitempty"`
+	// Archiving says why audit records that are due stay in the database.
+	Archiving auditarchive.Stop `json:"archiving,omitzero"`
 }
 
 // WithSummary returns a handler that answers a Reader, and passes other requests on.
-func WithSummary(keys *keyring.Keyring, other http.Handler) http.Handler {
+func WithSummary(keys *keyring.Keyring, getArchiving func() auditarchive.Stop, other http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != path {
 			other.ServeHTTP(w, r)
 		} else if summary, err := summarize(r.Context(), keys); err != nil {
 			http.Error(w, "the database is unavailable", http.StatusServiceUnavailable)
 		} else {
+			summary.Archiving = getArchiving()
 			_ = json.NewEncoder(w).Encode(summary) // the appliance asks again
 		}
 	})

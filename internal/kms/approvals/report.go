@@ -26,8 +26,9 @@ type report struct {
 	received time.Time
 }
 
-// SendReports sends the summary to an appliance regularly, until the context ends.
-func SendReports(ctx context.Context, keys *keyring.Keyring, database *store.Store, checkBackups func() string, appliance door.Relay) {
+// SendReports sends the summary to an appliance regularly, until the context ends. addHealth sets its
+// Backups and Archiving.
+func SendReports(ctx context.Context, keys *keyring.Keyring, database *store.Store, addHealth func(*Summary), appliance door.Relay) {
 	client := rpc.Client{MaxResponseBytes: 1 << 10, Timeout: reportInterval, Send: func(r *http.Request) (*http.Response, error) {
 		r.Header.Set("Authorization", "Bearer "+appliance.Bearer)
 		return appliance.Client.Do(r)
@@ -39,7 +40,8 @@ func SendReports(ctx context.Context, keys *keyring.Keyring, database *store.Sto
 	}
 	for run.Sleep(ctx, reportInterval) {
 		if summary, err := summarize(ctx, keys); err == nil {
-			summary.Backups, summary.Rewinds = checkBackups(), store.ListRewinds(database)
+			summary.Rewinds = store.ListRewinds(database)
+			addHealth(&summary)
 			// The relay connection logs an outage, and an older appliance lacks the route.
 			_ = client.Call(ctx, http.MethodPost, url, summary, nil)
 		}

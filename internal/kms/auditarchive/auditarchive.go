@@ -29,6 +29,8 @@ const (
 	fileRows = 10_000
 	// resentRows is how many rows the sink repeats, because syslog acknowledges nothing.
 	resentRows = 100
+	// maxForwardingDelay is the age from which an unsent row means that the sink is behind.
+	maxForwardingDelay = time.Hour
 )
 
 var (
@@ -73,15 +75,32 @@ func (a Archiver) ArchiveDue(ctx context.Context, systemTime time.Time) error {
 	if err != nil || report.Sealed {
 		return err
 	} else if len(report.Problems) > 0 {
-		return fmt.Errorf("the audit log is not intact (%s); run `sotto kms audit verify`", report.Problems[0])
+		return stopError{fmt.Errorf("the audit log is not intact (%s); run `sotto kms audit verify`", report.Problems[0]), Stop{NotIntact, report.Problems[0].String()}}
 	}
 	for position, last := report.Archived, min(report.Head.Seq, sent-resentRows); ; {
 		next, err := a.archiveBatch(ctx, position, last, cutoff)
-		if err != nil || next == position {
+		if err != nil {
 			return err
+		} else if next == position {
+			return a.checkForwarding(ctx, position.Seq, sent, cutoff, systemTime)
 		}
 		position = next
 	}
+}
+
+// checkForwarding fails if rows are overdue while the syslog server is behind.
+func (a Archiver) checkForwarding(ctx context.Context, archived, sent int64, cutoff, now time.Time) error {
+	return a.Store.View(ctx, func(tx *store.Tx) error {
+		oldest, err := audit.Rows(tx, a.Host, archived, 1)
+		if err != nil || len(oldest) == 0 || oldest[0].At.After(cutoff.Add(-day)) {
+			return err
+		}
+		unsent, err := audit.Rows(tx, a.Host, sent, 1)
+		if err != nil || len(unsent) == 0 || now.Sub(unsent[0].At) < maxForwardingDelay {
+			return err
+		}
+		return stopError{fmt.Errorf("the syslog server has not been sent the records from row %d on", unsent[0].Seq), Stop{NotForwarded, fmt.Sprint(unsent[0].Seq)}}
+	})
 }
 
 // checkInstances looks for instances of a release that would report archived rows as deleted. Their
@@ -96,7 +115,8 @@ func (a Archiver) checkInstances(ctx context.Context) error {
 			if err := row.Scan(&name); err != nil || name == "" || strings.HasPrefix(name, "sotto ") {
 				return true, err
 			}
-			return false, fmt.Errorf("the database client %q may be a KMS of an earlier release: upgrade all nodes, and remove application_name from their kms.database", name)
+			err := fmt.Errorf("the database client %q may be a KMS of an earlier release: upgrade all nodes, and remove application_name from their kms.database", name)
+			return false, stopError{err, Stop{EarlierRelease, name}}
 		})
 	})
 }

@@ -27,6 +27,7 @@ const host = "example.org"
 var (
 	changeRow = audit.Domain.Query(`UPDATE audit_row SET actor = 'nobody' WHERE org = 'example.org' AND seq = ?`)
 	removeRow = audit.Domain.Query(`DELETE FROM audit_row WHERE org = 'example.org' AND seq = ?`)
+	clearSent = audit.Domain.Query(`DELETE FROM audit_sink`)
 	setSent   = audit.Domain.Query(`INSERT INTO audit_sink (org, seq) VALUES ('example.org', ?)`)
 )
 
@@ -89,6 +90,13 @@ func (r rig) expectArchived(want int64) {
 	}
 }
 
+func (r rig) expectStop(days int, want Stop) {
+	r.t.Helper()
+	if got := DescribeStop(r.archive(days)); got != want {
+		r.t.Errorf("stopped by %+v, want %+v", got, want)
+	}
+}
+
 func (r rig) expectProblem(text string, anchors ...audit.Anchor) {
 	r.t.Helper()
 	if _, _, problems := r.verify(anchors...); len(problems) == 0 || !strings.Contains(problems[0].What, text) {
@@ -139,17 +147,22 @@ func TestOnlyVerifiedAndForwardedRowsAreArchived(t *testing.T) {
 		r := open(t, e)
 		r.Sink = audit.StartSink(audit.SinkConfig{Store: r.Store, Address: "127.0.0.1:1", Every: time.Hour})
 		defer r.Sink.Close()
-		must.Succeed(t, r.archive(20))
+		r.expectStop(60, Stop{}) // nothing is due
+		r.expectStop(20, Stop{NotForwarded, "1"})
 		r.expectArchived(0)
 		r.execute(setSent, 150)
-		must.Succeed(t, r.archive(20))
+		r.expectStop(20, Stop{NotForwarded, "151"})
 		r.expectArchived(150 - resentRows)
+
+		r.execute(clearSent)
+		r.execute(setSent, 210) // only recent rows wait
+		r.expectStop(20, Stop{})
 
 		r.Sink = nil
 		r.execute(changeRow, 250)
-		err := r.archive(20)
-		if archived, _, _ := r.verify(); err == nil || archived != 150-resentRows {
-			t.Errorf("a changed log is archived up to row %d: %v", archived, err)
+		r.expectStop(20, Stop{NotIntact, "row 250: modified or reordered"})
+		if archived, _, _ := r.verify(); archived != 210-resentRows {
+			t.Errorf("a changed log is archived up to row %d", archived)
 		}
 	})
 }
@@ -158,8 +171,8 @@ func TestInterruptionLosesNothing(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		r := open(t, e)
 		must.Succeed(t, os.WriteFile(r.Dir, nil, 0o600))
-		if err := r.archive(40); err == nil {
-			t.Error("no error without a directory")
+		if stop := DescribeStop(r.archive(40)); stop.Cause != Failed {
+			t.Errorf("without a directory: %+v", stop)
 		}
 		r.expectArchived(0)
 		must.Succeed(t, os.Remove(r.Dir), r.barrier.Seal())
@@ -176,12 +189,33 @@ func TestEarlierInstanceDelaysArchiving(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		r := open(t, e)
 		earlier := must.Get(store.Open(t.Context(), store.Config{Database: r.database, Domains: keyring.Domains()}))(t)
-		if err := r.archive(40); r.Shared != (err != nil) {
+		if err := r.archive(40); r.Shared != (err != nil) || r.Shared && DescribeStop(err) != (Stop{EarlierRelease, "sotto"}) {
 			t.Errorf("beside an earlier instance: %v", err)
 		}
 		must.Succeed(t, earlier.Close())
 		must.Eventually(t, func() error { return r.archive(40) })
 		r.expectArchived(100)
+	})
+}
+
+func TestRestoredArchivesAreComparedWithTheCheckpoint(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		r := open(t, e)
+		check := func(want int64, problem string) {
+			t.Helper()
+			absent, err := CheckRestored(t.Context(), store.Config{Database: r.database, Domains: keyring.Domains(), Service: "kms"}, r.Dir)
+			if absent != want || (err == nil) != (problem == "") || err != nil && !strings.Contains(err.Error(), problem) {
+				t.Errorf("%d absent records and %v, want %d and %q", absent, err, want, problem)
+			}
+		}
+		check(0, "")
+		must.Eventually(t, func() error { return errors.Join(r.archive(40), r.archive(20)) })
+		check(0, "")
+		files := must.Get(filepath.Glob(r.Dir + "/*"))(t)
+		must.Succeed(t, os.Remove(files[0]))
+		check(100, "")
+		must.Succeed(t, os.Remove(files[1]))
+		check(0, "up to row 200: the archive "+filepath.Base(files[1])+" is missing")
 	})
 }
 

@@ -34,6 +34,7 @@ export default {
   'kind.domains_differ': 'Domains differ',
   'kind.port_collision': 'Port collision',
   'kind.trunk_failing': 'SIP trunk failing',
+  'kind.audit_archiving_stopped': 'Audit records not archived',
   'kind.storage_low': 'Storage almost full',
   'kind.storage_full': 'Storage limit reached',
   'kind.recovery_kit_outdated': 'Recovery kit outdated',

@@ -36,6 +36,7 @@ export default {
   'kind.domains_differ': 'ドメインの不一致',
   'kind.port_collision': 'ポートの重複',
   'kind.trunk_failing': 'SIP トランクの障害',
+  'kind.audit_archiving_stopped': '監査ログのアーカイブが停止',
   'kind.storage_low': 'ストレージの空き容量がわずか',
   'kind.storage_full': 'ストレージが上限に到達',
   'kind.recovery_kit_outdated': 'リカバリーキットの再発行が必要',
