@@ -1,6 +1,8 @@
 package messagingtest
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -91,6 +93,27 @@ func TestImageDoesNotHideLaterBackups(t *testing.T) {
 	}
 	l.expect(true, "backup")
 	l.expect(true, "restore --verify --kit "+l.kit)
+}
+
+// Beside a current PostgreSQL, only the services on SQLite go back.
+func TestDataDirectoryReturnsBesidePostgres(t *testing.T) {
+	suite.Require(t, suite.Operations)
+	l := startWithBackups(t, createDestination(t), fmt.Sprintf("[store]\ndatabase = %q\n", newPostgresURL(t)))
+	l.expect(true, "backup")
+	must.Succeed(t, l.Stop(), exec.Command("cp", "-a", l.DataDir, l.DataDir+".image").Run(), l.Restart(must.Context(t)))
+	l.expect(true, "backup")
+	l.expect(true, "restore --verify --kit "+l.kit)
+
+	must.Succeed(t, l.Stop(), os.RemoveAll(l.DataDir), os.Rename(l.DataDir+".image", l.DataDir), l.Restart(must.Context(t)))
+	l.expect(true, "backup")
+	must.Eventually(t, func() error {
+		_, body, err := l.Request(must.Context(t), "GET", "/readyz?strict", nil)
+		if err == nil && !strings.Contains(string(body), "fault database_rewound") {
+			err = errors.New(string(body))
+		}
+		return err
+	})
+	l.expect(true, "restore --verify --kit "+l.kit, "KMS went back in time", "identity service went back in time", "--at")
 }
 
 func TestDamagedCopiesAreFoundAndReplaced(t *testing.T) {
