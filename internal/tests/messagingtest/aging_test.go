@@ -4,10 +4,12 @@ package messagingtest
 
 import (
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -25,6 +27,7 @@ import (
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
+	"github.com/sotto-edge/sotto/sfu/record"
 )
 
 const (
@@ -32,6 +35,27 @@ const (
 	quarterDays = 92
 	agedDays    = 120 // the retention of everything
 	day         = 24 * time.Hour
+
+	// withRetentions continues the section [backup].
+	withRetentions = `recordings = true
+[history]
+keep_days = %[1]d
+[activity]
+keep_days = %[1]d
+usage_keep_days = %[1]d
+[identity]
+audit_keep_days = %[1]d
+[recording]
+enabled = true
+keep_days = %[1]d
+[sip]
+enabled = true
+listen = "127.0.0.1:0"
+tls_listen = ""
+first_port = 0
+last_port = 0
+cdr_keep_days = %[1]d
+`
 )
 
 var (
@@ -68,7 +92,47 @@ func (l *agingLab) queryTexts(db *sql.DB, query string, args ...any) []string {
 	return strings.Fields(text.String)
 }
 
-// shiftTimes ages the rows of the stores by a quarter: every integer that is a time or a day.
+// listRecordings returns the manifests, oldest first.
+func (l *agingLab) listRecordings() []string {
+	return must.Get(filepath.Glob(filepath.Join(datadir.Recordings(l.DataDir, ""), "*", "manifest.json")))(l.t)
+}
+
+// awaitExpiredRecordings waits until only the recording of the last quarter remains.
+func (l *agingLab) awaitExpiredRecordings(last string) {
+	must.Eventually(l.t, func() error {
+		if entries, err := os.ReadDir(datadir.Recordings(l.DataDir, "")); len(entries) != 1 || entries[0].Name() != last {
+			return errors.Join(err, fmt.Errorf("the recordings are %v, want only %s", entries, last))
+		}
+		return nil
+	})
+}
+
+func (l *agingLab) recordMeeting(t *testing.T) {
+	room := startAudioMeeting(t, l.Lab, newRootCaller(t, l.Lab))
+	runCtl(t, l.Lab, "recording", "start", room)
+	runCtl(t, l.Lab, "recording", "stop", room)
+}
+
+// insertRows adds what needs a telephone or a browser: a call, a whiteboard on the last message, and
+// the library's entry of a recording.
+func (l *agingLab) insertRows(recording string) {
+	now := time.Now().UnixMicro()
+	l.visitDatabases(func(db *sql.DB, table string) {
+		execute := func(statement string, args ...any) { must.Get(db.Exec(statement, args...))(l.t) }
+		switch table {
+		case "sip_cdrs":
+			execute(`INSERT INTO sip_cdrs (id, started_at, direction, trunk, room, caller, callee, body) VALUES (?, ?, 'inbound', '', '', '', '', '{}')`, recording, now)
+		case "msg_board":
+			execute(`INSERT INTO msg_board SELECT space, sequence, 1, 1 FROM msg_message ORDER BY sequence DESC LIMIT 1`)
+			execute(`INSERT INTO msg_board_entry SELECT space, sequence, 1, 'entry', 'element', '', '', 0, 1, '', x'00' FROM msg_board ORDER BY sequence DESC LIMIT 1`)
+		case "rec_entry":
+			execute(`INSERT INTO rec_entry (id, owner, room, created, key_uri, sealed, recording, state, reason, notes, duration, video, bytes, parts, due, lease)
+				VALUES (?1, '', '', ?2, '', '', ?1, 'failed', '', '[]', 0, '', 0, 0, 0, '')`, recording, now)
+		}
+	}, "core.db", "sip/sip.db")
+}
+
+// shiftTimes ages the recordings and the rows of the stores by a quarter: every integer that is a time or a day.
 func (l *agingLab) shiftTimes() {
 	now := time.Now()
 	l.visitDatabases(func(db *sql.DB, table string) {
@@ -83,7 +147,15 @@ func (l *agingLab) shiftTimes() {
 			must.Get(db.Exec(fmt.Sprintf(`UPDATE %s SET "%s" = "%[2]s" - ? WHERE "%[2]s" BETWEEN ? AND ?`, table, column),
 				int64(quarterDays*day/unit), now.AddDate(-3, 0, 0).UnixNano()/int64(unit), now.AddDate(3, 0, 0).UnixNano()/int64(unit)))(l.t)
 		}
-	}, "core.db", "identity/identity.db")
+	}, "core.db", "identity/identity.db", "sip/sip.db")
+	for _, file := range l.listRecordings() {
+		var m record.Manifest
+		must.Succeed(l.t, json.Unmarshal(must.Get(os.ReadFile(file))(l.t), &m))
+		for _, at := range []*time.Time{&m.StartedAt, &m.UpdatedAt, m.EndedAt} {
+			*at = at.Add(-quarterDays * day)
+		}
+		must.Succeed(l.t, os.WriteFile(file, must.Get(json.Marshal(m))(l.t), 0o600))
+	}
 	// The server has run all that time. A gap would look like a wrong clock, and delay the deletions.
 	queryCore(l.t, l.Lab, `UPDATE activity SET at = ? WHERE at = (SELECT max(at) FROM activity)`, now.UnixMicro())
 }
@@ -130,22 +202,29 @@ func findGroup(table string) growth.Group {
 	return growth.Group{}
 }
 
+func hasRetention(g growth.Group) bool {
+	return strings.Contains(g.Bound, "keep_days") || strings.Contains(g.Bound, "retention")
+}
+
 // countRows returns the rows of each store that has a retention.
 func (l *agingLab) countRows() map[string]int {
 	counts := map[string]int{}
 	l.visitDatabases(func(db *sql.DB, table string) {
-		if g := findGroup(table); strings.Contains(g.Bound, "keep_days") || strings.Contains(g.Bound, "retention") {
+		if g := findGroup(table); hasRetention(g) {
+			if table == "audit_row" {
+				table += ` WHERE outcome = 'done'` // how often the unapproved connectors are refused varies
+			}
 			var rows int
 			must.Succeed(l.t, db.QueryRow(`SELECT count(*) FROM `+table).Scan(&rows))
 			counts[g.Store] += rows
 		}
-	}, "core.db", "identity/identity.db", "kms/kms.db")
+	}, "core.db", "identity/identity.db", "kms/kms.db", "sip/sip.db")
 	return counts
 }
 
 func TestOrganizationAgesByTwoYears(t *testing.T) {
 	suite.Require(t, suite.Operations)
-	retentions := fmt.Sprintf("[history]\nkeep_days = %d\n[activity]\nkeep_days = %[1]d\nusage_keep_days = %[1]d\n[identity]\naudit_keep_days = %[1]d\n", agedDays)
+	retentions := fmt.Sprintf(withRetentions, agedDays)
 	l := &agingLab{backedUpLab: startWithBackups(t, createDestination(t), retentions)}
 	config := must.Get(os.ReadFile(l.ConfigFile))(t)
 	must.Get(l.SignUp(must.Context(t), "Alice"))(t)
@@ -161,6 +240,7 @@ func TestOrganizationAgesByTwoYears(t *testing.T) {
 	}
 
 	var afterOneYear map[string]int
+	var recording string
 	for quarter := 1; quarter <= quarters; quarter++ {
 		alice, space := openSpace()
 		for range 3 {
@@ -170,8 +250,12 @@ func TestOrganizationAgesByTwoYears(t *testing.T) {
 		text := fmt.Sprintf("report%c", 'a'+quarter)
 		send(t, space, text)
 		awaitHits(t, alice, text, text)
-		t.Run(fmt.Sprint("meeting ", quarter), func(t *testing.T) { startAudioMeeting(t, l.Lab, newRootCaller(t, l.Lab)) })
+		if !t.Run(fmt.Sprint("meeting ", quarter), l.recordMeeting) {
+			return
+		}
 		must.Succeed(t, l.Stop())
+		recording = filepath.Base(filepath.Dir(slices.Max(l.listRecordings())))
+		l.insertRows(recording)
 		remaining := (quarters - quarter) * quarterDays
 		l.shiftTimes()
 		l.backdateChain(time.Duration(remaining+quarterDays) * day)
@@ -183,14 +267,15 @@ func TestOrganizationAgesByTwoYears(t *testing.T) {
 			return !strings.Contains(metrics, `sotto_storage_bytes{store="messages"} 0`+"\n") && !strings.Contains(metrics, `{job="history_retention"} 0`+"\n")
 		})
 		if quarter == quarters/2 {
-			time.Sleep(3 * time.Second)
+			l.awaitExpiredRecordings(recording) // the last retention to run
 			afterOneYear = l.countRows()
 		}
 	}
+	l.awaitExpiredRecordings(recording)
 	must.Eventually(t, func() (err error) {
 		counts := l.countRows()
-		for _, name := range []string{"messages", "search", "history", "activity", "usage", "identity_audit", "kms_audit"} {
-			if counts[name] == 0 || counts[name] > afterOneYear[name]*5/4+1 {
+		for _, g := range growth.Catalog {
+			if name := g.Store; hasRetention(g) && (counts[name] == 0 || counts[name] > afterOneYear[name]*5/4+1) {
 				err = errors.Join(err, fmt.Errorf("%s has %d rows, and had %d a year ago", name, counts[name], afterOneYear[name]))
 			}
 		}
@@ -207,20 +292,29 @@ func TestOrganizationAgesByTwoYears(t *testing.T) {
 		}
 	}, "identity/identity.db")
 
-	archives := filepath.Join(t.TempDir(), "archives")
-	must.Succeed(t, os.CopyFS(archives, os.DirFS(filepath.Join(datadir.KMS(l.DataDir), "audit-archives"))))
 	l.expect(true, "backup")
+	l.expect(true, "restore --verify --kit "+l.kit)
 	l.destroy()
 	l.expect(true, "restore --kit "+l.kit)
 	must.Succeed(t, l.Restart(must.Context(t)))
 	if _, space := openSpace(); len(readTexts(t, space)) != 4 {
 		t.Errorf("restored messages: %q", readTexts(t, space))
 	}
-	out := must.Get(l.Run(must.Context(t), "kms", "audit", "verify", "--data", datadir.KMS(l.DataDir), "--archives", archives))(t)
+	l.awaitExpiredRecordings(recording)
+	out := must.Get(l.Run(must.Context(t), "kms", "audit", "verify", "--data", datadir.KMS(l.DataDir), "--archives", t.TempDir()))(t)
 	var archived, verified int
 	if _, after, _ := strings.Cut(out, "\n  "); must.Get(fmt.Sscanf(after, "%d earlier rows are archived, %d of them verified", &archived, &verified))(t) != 2 || archived != verified {
 		t.Errorf("verification: %s", out)
 	}
+
+	// Records become due that a syslog server has not received.
+	must.Succeed(t, l.Stop(), os.WriteFile(l.ConfigFile, fmt.Appendf(nil, "%s\n[kms]\naudit_keep_days = 7\nsyslog = \"127.0.0.1:1\"\n", config), 0o600), l.Restart(must.Context(t)))
+	must.Eventually(t, func() error {
+		if out, _ := l.Run(must.Context(t), "doctor", "--config", l.ConfigFile); !strings.Contains(out, "not archived, because the syslog server") {
+			return errors.New(out)
+		}
+		return nil
+	})
 }
 
 func TestStoresAreMeasuredAndWarnOfTheirLimits(t *testing.T) {
