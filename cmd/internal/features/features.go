@@ -92,7 +92,7 @@ func (a *installation) ExtendAPI(api *appliance.API) error {
 	checks.watchRemoteServices(a.kms, a.identity)
 	if a.kms != nil {
 		a.Rewinds.AddSource("kms", a.approvals.ReadRewinds)
-		a.Health.AddCheck(health.Interval, servicechecks.NewArchivingCheck("kms", a.approvals))
+		a.Health.AddCheck(health.Interval, servicechecks.NewArchivingCheck("audit archives", a.approvals))
 	}
 
 	api.RecordingLibrary, api.SumVideos, api.LiveStreams, api.Sources.CaptionsToken = a.library, catalog.SumVideos, streams, captions.Token

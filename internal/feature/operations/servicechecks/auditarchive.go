@@ -9,7 +9,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/auditarchive"
 )
 
-// NewArchivingCheck returns the check that a KMS archives the audit records that are due.
+// NewArchivingCheck returns the check that a KMS archives the audit records that are due. The subject
+// must not be the name of a service, whose own line in `sotto doctor` would replace the advice.
 func NewArchivingCheck(subject string, kms *approvals.Reader) health.Check {
 	return func(ctx context.Context) []health.Fault {
 		summary, _ := kms.Read(ctx) // another check reports an outage
