@@ -14282,6 +14282,9 @@ var aw = 200, ow = 320, sw = 16, cw = 5e3, lw = class {
 	get(e) {
 		return !this.cache.has(e) && !this.requested.has(e) && (this.requested.add(e), this.batch.push(e) === 1 && queueMicrotask(() => this.lookUpBatch())), (this.cache.has(e) ? this.cache : this.restored).get(e);
 	}
+	getFormerName(e) {
+		return this.get(e) === null && e.endsWith(this.suffix) ? this.restored.get(e)?.name ?? "" : "";
+	}
 	isAmbiguous({ account: e, name: t }) {
 		return this.withSharedName.has(e) || this.namesakes.isAmbiguous(t);
 	}
@@ -14329,9 +14332,376 @@ var aw = 200, ow = 320, sw = 16, cw = 5e3, lw = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, uw = 65535, dw = 4294967295, fw = 20, pw = 45, mw = 8, hw = 2056, gw;
-function _w(e, t) {
-	let n = gw ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, uw = 2 ** 31, dw = 4 << 20, fw = 12, pw = 255, mw = (e) => Math.max(1, Math.ceil(e / dw));
+function hw(e) {
+	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
+	return {
+		id: ie(t),
+		key: btoa(String.fromCharCode(...n)),
+		size: e
+	};
+}
+function gw(e = []) {
+	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
+}
+function _w(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > pw ? [
+		...t.slice(0, 234),
+		"…",
+		...t.slice(-20)
+	] : t;
+	return n.every((e) => e === ".") ? "file" : n.join("");
+}
+var vw = (e) => typeof e == "object" && e ? e : {}, yw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function bw(e) {
+	let { id: t, key: n, size: r } = vw(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && yw(r, 0, uw) ? {
+		id: t,
+		key: n,
+		size: r
+	} : null;
+}
+function xw(e) {
+	let [t, { width: n, height: r }] = [bw(e), vw(e)];
+	return t && t.size <= 524288 && yw(n, 1, 1024) && yw(r, 1, 1024) ? {
+		...t,
+		width: n,
+		height: r
+	} : null;
+}
+function Sw(e) {
+	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
+		let { name: t, type: n, preview: r } = vw(e), [i, a] = [bw(e), xw(r)];
+		return !i || typeof t != "string" ? [] : [{
+			...i,
+			name: _w(t),
+			...typeof n == "string" && n ? { type: n } : {},
+			...a ? { preview: a } : {}
+		}];
+	});
+}
+function Cw({ id: e, size: t }, n) {
+	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
+}
+var ww = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function Tw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(fw));
+	return y(r, new Uint8Array(await crypto.subtle.encrypt({
+		name: "AES-GCM",
+		iv: r,
+		additionalData: Cw(e, t)
+	}, await ww(e, "encrypt"), n)));
+}
+async function Ew(e, t, n) {
+	let r = {
+		name: "AES-GCM",
+		iv: n.subarray(0, fw),
+		additionalData: Cw(e, t)
+	}, i = await crypto.subtle.decrypt(r, await ww(e, "decrypt"), n.subarray(fw)).catch(() => null);
+	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
+	return new Uint8Array(i);
+}
+// src/lib/messaging/callcontent.ts
+function Dw(e) {
+	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
+	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
+		kind: t,
+		lines: n.filter((e) => typeof e == "string")
+	} : t === "transcript" && typeof r == "number" ? {
+		kind: t,
+		parts: r
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : MC(i) && /^[\w-]{43}$/.test(a)) ? {
+		kind: t,
+		id: i,
+		key: a
+	} : null;
+}
+// src/lib/messaging/envelope.ts
+var Ow = "sotto messaging 1", kw = 128, Aw = 12, jw = 16, Mw = 64;
+function Nw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+	return y(...[
+		Ow,
+		e,
+		t,
+		n,
+		r,
+		i
+	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
+}
+function Pw(e) {
+	let t = {
+		name: "HKDF",
+		hash: "SHA-256",
+		salt: /* @__PURE__ */ new Uint8Array(),
+		info: v(`${Ow} content`)
+	};
+	return crypto.subtle.deriveKey(t, e, {
+		name: "AES-GCM",
+		length: 256
+	}, !1, ["encrypt", "decrypt"]);
+}
+async function Fw(e) {
+	let t = {
+		name: "HKDF",
+		hash: "SHA-256",
+		salt: /* @__PURE__ */ new Uint8Array(),
+		info: v("sotto agenda 1")
+	}, n = await crypto.subtle.deriveKey(t, e, {
+		name: "AES-GCM",
+		length: 256
+	}, !0, ["encrypt"]);
+	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
+}
+function Iw(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / kw) * kw).fill(32);
+	return n.set(t), n;
+}
+function Lw(e) {
+	return Aw + Iw(e).length + jw;
+}
+async function Rw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Aw)), i = await crypto.subtle.encrypt({
+		name: "AES-GCM",
+		iv: r,
+		additionalData: Nw(t)
+	}, e, Iw(n));
+	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
+}
+function zw(e) {
+	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
+	try {
+		n = JSON.parse(t);
+	} catch {
+		return null;
+	}
+	let r = 0;
+	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
+		if ("[{".includes(e) && ++r > Mw) return null;
+		"]}".includes(e) && r--;
+	}
+	return typeof n == "object" && !Array.isArray(n) ? n : null;
+}
+async function Bw(e, t, n) {
+	try {
+		let r = C(n), i = {
+			name: "AES-GCM",
+			iv: r.subarray(0, Aw),
+			additionalData: Nw(t)
+		};
+		return zw(await crypto.subtle.decrypt(i, e, r.subarray(Aw)));
+	} catch {
+		return null;
+	}
+}
+// src/lib/messaging/quote.ts
+var Vw = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function Hw(e) {
+	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
+	return Vw(t) && Vw(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+		sequence: t,
+		thread: n,
+		sender: r,
+		id: i
+	} : void 0;
+}
+function Uw({ sender: e, thread: t, sequence: n }, r, i) {
+	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
+}
+function Ww(e, t) {
+	let { text: n, quote: r } = e;
+	if (!r) return e;
+	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
+	return !a || i !== Uw(r, t, a) ? e : {
+		...e,
+		text: n.slice(0, -i.length).replace(/\n\n$/, "")
+	};
+}
+// src/lib/messaging/source.ts
+var Gw = 80, Kw = 320, qw = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function Jw({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return qw(i) ? e === i && t === "message" && !n && !r : !qw(e);
+}
+function Yw(e, { userId: t, clientId: n = "" }) {
+	if (!e || !qw(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? Kw : Gw).join("") } : {};
+	return {
+		text: r,
+		...o && { files: a },
+		webhook: {
+			name: n.trimEnd(),
+			...s,
+			...o && { mail: o }
+		}
+	};
+}
+// src/lib/messaging/message.ts
+var Xw = 32, Zw = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function Qw(e) {
+	let { text: t = "", mentions: n, meeting: r } = e ?? {};
+	if (!e || typeof t != "string") return null;
+	let i = Dw(e.call), a = Sw(e.files), o = Hw(e.quote), s = iw(e.undelivered);
+	return {
+		text: t,
+		mentions: Zw(n),
+		...i && { call: i },
+		...o && { quote: o },
+		...s && { undelivered: s },
+		...e.whiteboard === !0 && { whiteboard: !0 },
+		...a.length > 0 ? { files: a } : {},
+		...typeof r == "string" && r ? { meeting: r } : {}
+	};
+}
+function $w(e) {
+	if (Lw(e) > 65536) throw new l("too_large", `a message has at most ${kC} bytes of ciphertext`);
+	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
+	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
+}
+function eT(e) {
+	return {
+		purpose: "reactions",
+		message: `${e.sender}/${e.id}`
+	};
+}
+async function tT(e, t, n, { sender: r, content: i }) {
+	let a = Zw((await e.open({
+		...eT(n),
+		resource: t,
+		sender: r
+	}, i))?.emoji);
+	return [...new Set(a)].filter((e) => e && e.length <= Xw);
+}
+async function nT(e, t, n) {
+	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
+		purpose: "message",
+		resource: t,
+		sender: s,
+		message: a,
+		thread: c,
+		revision: u
+	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
+		account: r.sender,
+		emoji: await tT(e, t, n, r)
+	})))]), p = /* @__PURE__ */ new Map();
+	for (let { account: e, emoji: t } of f) for (let n of t) p.set(n, [...p.get(n) ?? [], e]);
+	let m = Qw(d), h = !!n.deletedBy;
+	return {
+		sequence: r,
+		version: i,
+		id: a,
+		kind: o,
+		sender: s,
+		thread: c,
+		replies: l,
+		revision: u,
+		accounts: n.accounts ?? [],
+		content: m,
+		reactions: p,
+		deleted: h,
+		...n.omitted ? { omitted: n.omitted } : {},
+		...n.reactionsVersion ? { reactionsVersion: n.reactionsVersion } : {},
+		created: new Date(n.created),
+		unreadable: o === "text" && !h && !m,
+		...d && qw(s) && { webhook: d.webhook }
+	};
+}
+// src/lib/messaging/reactions.ts
+var rT = 16, iT = class {
+	services;
+	path;
+	resource;
+	copies = /* @__PURE__ */ new Map();
+	constructor(e, t, n) {
+		this.services = e, this.path = t, this.resource = n;
+	}
+	isLoaded({ sequence: e, reactionsVersion: t }) {
+		return !t || this.copies.get(e)?.isLoaded === !0;
+	}
+	select(e) {
+		let t = e.reactionsVersion ? this.copies.get(e.sequence) : void 0;
+		return t ? oT(t, e.reactions) : e.reactions;
+	}
+	async load(e) {
+		e.reactionsVersion && await this.enqueue(this.obtainCopy(e));
+	}
+	async complete(e) {
+		if (!e.reactionsVersion) return e;
+		let t = this.obtainCopy(e);
+		return await this.enqueue(t).catch(aT), {
+			...e,
+			reactions: oT(t, e.reactions)
+		};
+	}
+	async apply(e, t) {
+		let n = this.copies.get(e);
+		if (!n) return;
+		let { version: r, previous: i } = t, a = n.message.version === i ? {
+			...n.message,
+			version: r,
+			reactionsVersion: r
+		} : void 0;
+		return a && (n.message = a), await this.enqueue(n, t).catch(aT), a && {
+			...a,
+			reactions: oT(n, a.reactions)
+		};
+	}
+	discard(e = 0, t = Infinity) {
+		for (let n of this.copies.keys()) n >= e && n <= t && this.copies.delete(n);
+	}
+	obtainCopy(e) {
+		let { sequence: t, version: n, reactionsVersion: r = 0 } = e, i = this.copies.get(t) ?? {
+			message: e,
+			version: 0,
+			wanted: 0,
+			isLoaded: !1,
+			emoji: /* @__PURE__ */ new Map(),
+			queue: Promise.resolve()
+		};
+		n > i.message.version && (i.message = e), r <= i.version && (i.version = Math.max(i.version, n)), i.wanted = Math.max(i.wanted, r), this.copies.delete(t), this.copies.set(t, i);
+		let [a = 0] = this.copies.keys();
+		return this.copies.size > rT && !this.services.backend.defersReactions && this.copies.delete(a), i;
+	}
+	enqueue(e, t) {
+		let n = e.queue.then(async () => {
+			if (t && t.version > e.version && (e.wanted = Math.max(e.wanted, t.version), t.previous <= e.version)) return this.applyPage(e, {
+				changes: [t],
+				version: t.version,
+				more: !1
+			});
+			for (let t = e.version < e.wanted; t;) {
+				let n = await this.services.transport.call("GET", `${this.path}/messages/${e.message.sequence}/reactions?after=${e.version}`);
+				t = n.more && n.version > e.version, await this.applyPage(e, n);
+			}
+		});
+		return e.queue = n.catch(() => void 0), n;
+	}
+	async applyPage(e, { changes: t, version: n, more: r }) {
+		let i = await Q(() => Promise.all(t.map(async ({ sender: t, content: n }) => ({
+			sender: t,
+			emoji: n ? await tT(this.services.backend.keyring, this.resource, e.message, {
+				sender: t,
+				content: n
+			}) : []
+		}))));
+		for (let { sender: t, emoji: n } of i) e.emoji.set(t, n);
+		e.version = Math.max(e.version, n), e.isLoaded ||= !r, e.merged = void 0, this.services.changed();
+	}
+};
+function aT(e) {
+	if (!Z(e, "not_found")) throw e;
+}
+function oT(e, t) {
+	if (e.merged?.carried === t) return e.merged.all;
+	let n = new Map([...t].map(([e, t]) => [e, [...t]])), r = new Set([...t.values()].flat());
+	for (let [t, i] of e.emoji) if (!r.has(t)) for (let e of i) n.has(e) || n.set(e, []), n.get(e)?.push(t);
+	return e.merged = {
+		carried: t,
+		all: n
+	}, n;
+}
+// src/lib/messaging/zip.ts
+var sT = 65535, cT = 4294967295, lT = 20, uT = 45, dT = 8, fT = 2056, pT;
+function mT(e, t) {
+	let n = pT ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -14339,7 +14709,7 @@ function _w(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function vw(e) {
+function hT(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -14349,7 +14719,7 @@ function vw(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* yw(e) {
+async function* gT(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -14357,41 +14727,41 @@ async function* yw(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* bw(e, t) {
-	let n = $(2, hw, mw, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
+async function* _T(e, t) {
+	let n = $(2, fT, dT, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = v(t.name), a = y($(4, 67324752), $(2, fw), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), a = y($(4, 67324752), $(2, lT), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield a;
 		let [o, s, c] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) o = _w(o, e), s += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = mT(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of yw(vw(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
-		if (Math.max(s, c) >= dw) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of gT(hT(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
+		if (Math.max(s, c) >= cT) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, o, c, s);
 		yield d;
-		let f = i >= dw ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? pw : fw;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, dw)), e, f)), i += a.length + c + d.length;
+		let f = i >= cT ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? uT : lT;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, cT)), e, f)), i += a.length + c + d.length;
 	}
-	yield* r, yield xw(r.length, r.reduce((e, t) => e + t.length, 0), i);
+	yield* r, yield vT(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
-function xw(e, t, n) {
-	let r = Math.min(e, uw), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, dw), Math.min(n, dw)), $(2, 0));
-	return e < uw && t < dw && n < dw ? i : y($(4, 101075792), $(8, 44), $(2, pw, pw), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function vT(e, t, n) {
+	let r = Math.min(e, sT), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, cT), Math.min(n, cT)), $(2, 0));
+	return e < sT && t < cT && n < cT ? i : y($(4, 101075792), $(8, 44), $(2, uT, uT), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var Sw = 1, Cw = "the content cannot be decrypted";
-function ww(e) {
+var yT = 1, bT = "the content cannot be decrypted";
+function xT(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var Tw = (e) => e.length > 0 ? e : void 0;
-async function* Ew(e, t = []) {
+var ST = (e) => e.length > 0 ? e : void 0;
+async function* CT(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var Dw = class {
+var wT = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -14401,7 +14771,7 @@ var Dw = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return vw(bw(this.listEntries(e, t), this.started));
+		return hT(_T(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -14429,7 +14799,7 @@ var Dw = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: Ew(a, n)
+					content: CT(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -14439,7 +14809,7 @@ var Dw = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: Sw,
+			format: yT,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -14447,7 +14817,7 @@ var Dw = class {
 		};
 		yield {
 			name: "export.json",
-			content: Ew({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: CT({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -14458,15 +14828,22 @@ var Dw = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: o || void 0,
-				error: a ? Cw : void 0
+				error: a ? bT : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (o && u(e).code === "forbidden") return [];
 				throw e;
 			})).map(({ account: e }) => e);
 			for (let e of t.members) this.accounts.add(e);
+			let s = new iT({
+				...this.services,
+				backend: {
+					...this.services.backend,
+					defersReactions: !1
+				}
+			}, `/spaces/${e.id}`, e.resource);
 			for (let i = 0, a = !0; a;) {
-				let o = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${i}`), s = await e.decryptMessages(o.messages);
-				yield v(s.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += s.length, i = s.at(-1)?.sequence ?? 0, a = o.more && s.length > 0;
+				let o = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${i}`), c = await e.decryptMessages(o.messages), l = this.services.backend.defersReactions ? await Promise.all(c.map((e) => s.complete(e))) : c;
+				yield v(l.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += l.length, i = l.at(-1)?.sequence ?? 0, a = o.more && l.length > 0;
 			}
 		} catch (e) {
 			if (!["forbidden", "not_found"].includes(u(e).code)) throw e;
@@ -14475,7 +14852,7 @@ var Dw = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* yw(e.files.open(t));
+			yield* gT(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = u(e);
 			if (XC(e) || t === "unauthorized") throw e;
@@ -14488,7 +14865,7 @@ var Dw = class {
 		for (let e of [a, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${ww(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${xT(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -14508,14 +14885,14 @@ var Dw = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: Tw(f),
+			accounts: ST(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: Tw(h),
-			error: t.unreadable ? Cw : void 0
+			files: ST(h),
+			error: t.unreadable ? bT : void 0
 		};
 	}
-}, Ow = class {
+}, TT = class {
 	space;
 	transport;
 	report;
@@ -14533,6 +14910,19 @@ var Dw = class {
 	receive(e) {
 		return this.enqueue(async () => {
 			this.space.offline.isRestored ? await this.adoptState() : e.version === this.position.version + 1 ? await this.apply([e], e.version) : e.version > this.position.version && await this.catchUp();
+		});
+	}
+	receiveReactions(e, t) {
+		return this.enqueue(async () => {
+			if (this.space.offline.isRestored) return this.adoptState();
+			if (t.version <= this.position.version) return;
+			let n = t.version === this.position.version + 1 ? await this.space.absorbReactions(e, t) : null;
+			if (!n) return this.catchUp();
+			this.position = {
+				...this.position,
+				version: t.version
+			};
+			for (let e of n) this.report(e, !1);
 		});
 	}
 	async adoptState(e) {
@@ -14576,7 +14966,7 @@ var Dw = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function kw({ kms: e }, t, n) {
+async function ET({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -14584,276 +14974,8 @@ async function kw({ kms: e }, t, n) {
 		throw n === "direct" && Z(e, "conflict") ? new l("foreign_member", "a third account could be given access to this direct space") : e;
 	}
 }
-// src/lib/messaging/attachment.ts
-var Aw = 2 ** 31, jw = 4 << 20, Mw = 12, Nw = 255, Pw = (e) => Math.max(1, Math.ceil(e / jw));
-function Fw(e) {
-	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
-	return {
-		id: ie(t),
-		key: btoa(String.fromCharCode(...n)),
-		size: e
-	};
-}
-function Iw(e = []) {
-	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
-}
-function Lw(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Nw ? [
-		...t.slice(0, 234),
-		"…",
-		...t.slice(-20)
-	] : t;
-	return n.every((e) => e === ".") ? "file" : n.join("");
-}
-var Rw = (e) => typeof e == "object" && e ? e : {}, zw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Bw(e) {
-	let { id: t, key: n, size: r } = Rw(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && zw(r, 0, Aw) ? {
-		id: t,
-		key: n,
-		size: r
-	} : null;
-}
-function Vw(e) {
-	let [t, { width: n, height: r }] = [Bw(e), Rw(e)];
-	return t && t.size <= 524288 && zw(n, 1, 1024) && zw(r, 1, 1024) ? {
-		...t,
-		width: n,
-		height: r
-	} : null;
-}
-function Hw(e) {
-	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = Rw(e), [i, a] = [Bw(e), Vw(r)];
-		return !i || typeof t != "string" ? [] : [{
-			...i,
-			name: Lw(t),
-			...typeof n == "string" && n ? { type: n } : {},
-			...a ? { preview: a } : {}
-		}];
-	});
-}
-function Uw({ id: e, size: t }, n) {
-	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
-}
-var Ww = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function Gw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Mw));
-	return y(r, new Uint8Array(await crypto.subtle.encrypt({
-		name: "AES-GCM",
-		iv: r,
-		additionalData: Uw(e, t)
-	}, await Ww(e, "encrypt"), n)));
-}
-async function Kw(e, t, n) {
-	let r = {
-		name: "AES-GCM",
-		iv: n.subarray(0, Mw),
-		additionalData: Uw(e, t)
-	}, i = await crypto.subtle.decrypt(r, await Ww(e, "decrypt"), n.subarray(Mw)).catch(() => null);
-	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
-	return new Uint8Array(i);
-}
-// src/lib/messaging/callcontent.ts
-function qw(e) {
-	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
-	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
-		kind: t,
-		lines: n.filter((e) => typeof e == "string")
-	} : t === "transcript" && typeof r == "number" ? {
-		kind: t,
-		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : MC(i) && /^[\w-]{43}$/.test(a)) ? {
-		kind: t,
-		id: i,
-		key: a
-	} : null;
-}
-// src/lib/messaging/envelope.ts
-var Jw = "sotto messaging 1", Yw = 128, Xw = 12, Zw = 16, Qw = 64;
-function $w({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
-	return y(...[
-		Jw,
-		e,
-		t,
-		n,
-		r,
-		i
-	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
-}
-function eT(e) {
-	let t = {
-		name: "HKDF",
-		hash: "SHA-256",
-		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${Jw} content`)
-	};
-	return crypto.subtle.deriveKey(t, e, {
-		name: "AES-GCM",
-		length: 256
-	}, !1, ["encrypt", "decrypt"]);
-}
-async function tT(e) {
-	let t = {
-		name: "HKDF",
-		hash: "SHA-256",
-		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v("sotto agenda 1")
-	}, n = await crypto.subtle.deriveKey(t, e, {
-		name: "AES-GCM",
-		length: 256
-	}, !0, ["encrypt"]);
-	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
-}
-function nT(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Yw) * Yw).fill(32);
-	return n.set(t), n;
-}
-function rT(e) {
-	return Xw + nT(e).length + Zw;
-}
-async function iT(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Xw)), i = await crypto.subtle.encrypt({
-		name: "AES-GCM",
-		iv: r,
-		additionalData: $w(t)
-	}, e, nT(n));
-	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
-}
-function aT(e) {
-	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
-	try {
-		n = JSON.parse(t);
-	} catch {
-		return null;
-	}
-	let r = 0;
-	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > Qw) return null;
-		"]}".includes(e) && r--;
-	}
-	return typeof n == "object" && !Array.isArray(n) ? n : null;
-}
-async function oT(e, t, n) {
-	try {
-		let r = C(n), i = {
-			name: "AES-GCM",
-			iv: r.subarray(0, Xw),
-			additionalData: $w(t)
-		};
-		return aT(await crypto.subtle.decrypt(i, e, r.subarray(Xw)));
-	} catch {
-		return null;
-	}
-}
-// src/lib/messaging/quote.ts
-var sT = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function cT(e) {
-	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return sT(t) && sT(n) && n < t && typeof r == "string" && typeof i == "string" ? {
-		sequence: t,
-		thread: n,
-		sender: r,
-		id: i
-	} : void 0;
-}
-function lT({ sender: e, thread: t, sequence: n }, r, i) {
-	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
-}
-function uT(e, t) {
-	let { text: n, quote: r } = e;
-	if (!r) return e;
-	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== lT(r, t, a) ? e : {
-		...e,
-		text: n.slice(0, -i.length).replace(/\n\n$/, "")
-	};
-}
-// src/lib/messaging/source.ts
-var dT = 80, fT = 320, pT = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function mT({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return pT(i) ? e === i && t === "message" && !n && !r : !pT(e);
-}
-function hT(e, { userId: t, clientId: n = "" }) {
-	if (!e || !pT(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? fT : dT).join("") } : {};
-	return {
-		text: r,
-		...o && { files: a },
-		webhook: {
-			name: n.trimEnd(),
-			...s,
-			...o && { mail: o }
-		}
-	};
-}
-// src/lib/messaging/message.ts
-var gT = 32, _T = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function vT(e) {
-	let { text: t = "", mentions: n, meeting: r } = e ?? {};
-	if (!e || typeof t != "string") return null;
-	let i = qw(e.call), a = Hw(e.files), o = cT(e.quote), s = iw(e.undelivered);
-	return {
-		text: t,
-		mentions: _T(n),
-		...i && { call: i },
-		...o && { quote: o },
-		...s && { undelivered: s },
-		...e.whiteboard === !0 && { whiteboard: !0 },
-		...a.length > 0 ? { files: a } : {},
-		...typeof r == "string" && r ? { meeting: r } : {}
-	};
-}
-function yT(e) {
-	if (rT(e) > 65536) throw new l("too_large", `a message has at most ${kC} bytes of ciphertext`);
-	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
-	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
-}
-function bT(e) {
-	return {
-		purpose: "reactions",
-		message: `${e.sender}/${e.id}`
-	};
-}
-async function xT(e, t, n) {
-	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
-		purpose: "message",
-		resource: t,
-		sender: s,
-		message: a,
-		thread: c,
-		revision: u
-	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
-		account: r.sender,
-		emoji: _T((await e.open({
-			...bT(n),
-			resource: t,
-			sender: r.sender
-		}, r.content))?.emoji)
-	})))]), p = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of f) for (let n of new Set(t)) n && n.length <= gT && p.set(n, [...p.get(n) ?? [], e]);
-	let m = vT(d), h = !!n.deletedBy;
-	return {
-		sequence: r,
-		version: i,
-		id: a,
-		kind: o,
-		sender: s,
-		thread: c,
-		replies: l,
-		revision: u,
-		accounts: n.accounts ?? [],
-		content: m,
-		reactions: p,
-		deleted: h,
-		...n.omitted ? { omitted: n.omitted } : {},
-		created: new Date(n.created),
-		unreadable: o === "text" && !h && !m,
-		...d && pT(s) && { webhook: d.webhook }
-	};
-}
 // src/lib/messaging/refusal.ts
-var ST = [
+var DT = [
 	[
 		"forbidden",
 		/a contact rule of /,
@@ -14875,17 +14997,17 @@ var ST = [
 		"too_many_mentions"
 	]
 ];
-function CT(e) {
+function OT(e) {
 	let { code: t, message: n } = u(e);
-	return ST.find(([e, r]) => t === e && r.test(n))?.[2];
+	return DT.find(([e, r]) => t === e && r.test(n))?.[2];
 }
 // src/lib/messaging/outbox.ts
-var wT = /* @__PURE__ */ new Set([
+var kT = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), TT = (e) => XC(e) || wT.has(u(e).code), ET = class {
+]), AT = (e) => XC(e) || kT.has(u(e).code), jT = class {
 	store;
 	submit;
 	changed;
@@ -14941,8 +15063,8 @@ var wT = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (TT(e)) throw e;
-				return this.store.setError(t, u(e).code, CT(e));
+				if (AT(e)) throw e;
+				return this.store.setError(t, u(e).code, OT(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -14959,7 +15081,7 @@ var wT = /* @__PURE__ */ new Set([
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
 		}, ZC(t.failures++));
 	}
-}, DT = class {
+}, MT = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -14988,28 +15110,28 @@ var wT = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, OT = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), kT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", AT = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
-function jT(e) {
+}, NT = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), PT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", FT = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+function IT(e) {
 	let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
 	return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
 }
-function MT(e) {
+function LT(e) {
 	let t = 0;
 	for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
 	return String(t % 10);
 }
-var NT = 96, PT = 4, FT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", IT = RegExp(`(\\p{Script=Han})(${FT}?)`, "gu"), LT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), RT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), zT = RegExp(`(?<=..)(?:${RT.join("|")})$`, "u");
-function BT(e) {
-	if (AT.test(e) || jT(e)) return "";
-	if (/\p{Nd}/u.test(e)) return MT(e.codePointAt(0));
+var RT = 96, zT = 4, BT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", VT = RegExp(`(\\p{Script=Han})(${BT}?)`, "gu"), HT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), UT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), WT = RegExp(`(?<=..)(?:${UT.join("|")})$`, "u");
+function GT(e) {
+	if (FT.test(e) || IT(e)) return "";
+	if (/\p{Nd}/u.test(e)) return LT(e.codePointAt(0));
 	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - NT)), OT.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - RT)), NT.get(t) ?? t.replace("ß", "ss");
 }
-var VT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, BT);
-function HT(e) {
+var KT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, GT);
+function qT(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : VT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : KT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -15017,12 +15139,12 @@ function HT(e) {
 		offsets: [...r, e.length]
 	};
 }
-function UT(e) {
-	let t = e.replace(zT, "");
-	return t.length >= PT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(IT)?.length ?? 0) < 2 ? t : t.replace(IT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${FT}?` : n);
+function JT(e) {
+	let t = e.replace(WT, "");
+	return t.length >= zT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(VT)?.length ?? 0) < 2 ? t : t.replace(VT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${BT}?` : n);
 }
 // src/lib/messaging/matches.ts
-var WT = `${[
+var YT = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -15031,12 +15153,12 @@ var WT = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, GT = `(?![${WT}])[\\p{L}\\p{Nd}]\\p{M}*`, KT = RegExp(`^${GT}`, "u"), qT = RegExp(`${GT}$`, "u"), JT = /[^][\p{M}\uff9e\uff9f]*/gu, YT = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), XT = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function ZT(e, t) {
-	let n = t.map(YT).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (KT.test(e) ? `(?<!${GT})` : "") + XT(e) + (qT.test(e) ? `(?!\\p{M}|${GT})` : ""));
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, XT = `(?![${YT}])[\\p{L}\\p{Nd}]\\p{M}*`, ZT = RegExp(`^${XT}`, "u"), QT = RegExp(`${XT}$`, "u"), $T = /[^][\p{M}\uff9e\uff9f]*/gu, eE = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), tE = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function nE(e, t) {
+	let n = t.map(eE).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (ZT.test(e) ? `(?<!${XT})` : "") + tE(e) + (QT.test(e) ? `(?!\\p{M}|${XT})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(JT)) for (r += YT(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll($T)) for (r += eE(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -15051,55 +15173,55 @@ function ZT(e, t) {
 	return a;
 }
 // src/lib/messaging/variants.ts
-var QT = 3, $T = /^(?:[stdm]|ll|re|ve|)$/, eE = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
-function tE(e) {
+var rE = 3, iE = /^(?:[stdm]|ll|re|ve|)$/, aE = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function oE(e) {
 	let [t = "", ...n] = e.split("'"), r = n.join("'");
 	if (n.length > 0) return [
 		t.length > 1 && r !== "t" ? t : "",
 		r,
 		...n
-	].filter((e) => !$T.test(e));
+	].filter((e) => !iE.test(e));
 	let i = [e];
-	for (let e of LT) {
+	for (let e of HT) {
 		let t = i.at(-1);
-		t.startsWith(e) && t.length > QT && i.push(t.slice(e.length));
+		t.startsWith(e) && t.length > rE && i.push(t.slice(e.length));
 	}
 	return i.slice(1);
 }
-function nE(e) {
+function sE(e) {
 	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
-	return n === t ? [] : [VT(n)];
+	return n === t ? [] : [KT(n)];
 }
-function rE(e, t) {
-	let n = VT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(eE, "");
-	return nE(e).concat(r === n ? [] : r);
+function cE(e, t) {
+	let n = KT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(aE, "");
+	return sE(e).concat(r === n ? [] : r);
 }
 // src/lib/messaging/localquery.ts
-var iE = 3, aE = 7, oE = 4, sE = 7, cE = `(?:(?![${WT}])[\\p{L}\\p{Nd}]\\p{M}*)`, lE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", uE = new RegExp([
-	`([${WT}][${WT}\\p{Variation_Selector}\\u200b]*)`,
+var lE = 3, uE = 7, dE = 4, fE = 7, pE = `(?:(?![${YT}])[\\p{L}\\p{Nd}]\\p{M}*)`, mE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", hE = new RegExp([
+	`([${YT}][${YT}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${cE}+(?:(?:['\\u2019]|${kT})+\\p{M}*${cE}+)*`,
+	`${pE}+(?:(?:['\\u2019]|${PT})+\\p{M}*${pE}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${lE}(?:\\u200d${lE})*`
-].join("|"), "gu"), dE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, fE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, pE = (e) => [e.replace(fE, "$1"), ...Array.from(e.matchAll(fE), (e) => e[2])].join("\n"), mE = RegExp(`(?<=[${WT}])(?:[*\`]|~~)+(?=[${WT}])`, "gu"), hE = (e) => pE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(mE, ""), gE = (e) => VT(e.replaceAll(",", "")), _E = (e) => e.length >= aE && /^\d*[a-f][\da-f]*$/.test(e);
-function vE(e) {
-	return [...e.matchAll(uE)].map(({ 0: e, 1: t, index: n }) => ({
+	`${mE}(?:\\u200d${mE})*`
+].join("|"), "gu"), gE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, _E = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, vE = (e) => [e.replace(_E, "$1"), ...Array.from(e.matchAll(_E), (e) => e[2])].join("\n"), yE = RegExp(`(?<=[${YT}])(?:[*\`]|~~)+(?=[${YT}])`, "gu"), bE = (e) => vE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(yE, ""), xE = (e) => KT(e.replaceAll(",", "")), SE = (e) => e.length >= uE && /^\d*[a-f][\da-f]*$/.test(e);
+function CE(e) {
+	return [...e.matchAll(hE)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function yE(e, t) {
+function wE(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > oE) return [];
-		let c = s.map((e) => gE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < sE;
-		return l === c || u ? [] : [l, ...s.length > 1 ? tE(c.replaceAll("-", "")) : []].map((e) => ({
+		if (n = a + 1, i || s.length > dE) return [];
+		let c = s.map((e) => xE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < fE;
+		return l === c || u ? [] : [l, ...s.length > 1 ? oE(c.replaceAll("-", "")) : []].map((e) => ({
 			written: e,
 			start: s[0].start,
 			end: r,
@@ -15107,56 +15229,56 @@ function yE(e, t) {
 		}));
 	});
 }
-function bE({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : RT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function TE({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : UT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function xE(e) {
+function EE(e) {
 	return e.split("\"").flatMap((e, t) => {
-		let n = [], r = vE(e);
+		let n = [], r = CE(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*",
-				substitutes: rE(a.written, e.slice(a.end))
+				substitutes: cE(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : bE(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : TE(a, s) || n.push([o]);
 		}
-		let i = yE(e, r);
+		let i = wE(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function SE(e, { exact: t, prefix: n }) {
-	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? aE : iE), i = (t) => t.startsWith(e) && (n || r && (_E(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+function DE(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? uE : lE), i = (t) => t.startsWith(e) && (n || r && (SE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
 	return (n) => {
-		let r = gE(n);
+		let r = xE(n);
 		if ([
 			r,
-			...tE(r),
-			...nE(n)
+			...oE(r),
+			...sE(n)
 		].some((t) => t === e || i(t))) return !0;
-		if (!r.includes(e) || _E(r) && !/^[a-f]+\d+$/.test(r)) return !1;
-		let a = n.split(dE).map(gE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
+		if (!r.includes(e) || SE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(gE).map(xE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
 		return a.some((e, n) => !t && o(e) || i(a.slice(n).join("")));
 	};
 }
-function CE(e) {
-	let t = [gE(e.written), ...e.exact ? [] : e.substitutes].map((t) => SE(t, e));
+function OE(e) {
+	let t = [xE(e.written), ...e.exact ? [] : e.substitutes].map((t) => DE(t, e));
 	return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
 }
-function wE({ written: e, exact: t, prefix: n }, r, i) {
-	let a = HT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : UT(a)) + (i && !n ? "$" : ""), "gu");
+function kE({ written: e, exact: t, prefix: n }, r, i) {
+	let a = qT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : JT(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = HT(e.written);
+		let { folded: t, offsets: n } = qT(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function TE(e) {
-	let t = e.map((t, n) => t.isRun ? wE(t, n > 0, n < e.length - 1) : CE(t));
+function AE(e) {
+	let t = e.map((t, n) => t.isRun ? kE(t, n > 0, n < e.length - 1) : OE(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -15167,41 +15289,41 @@ function TE(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function EE({ terms: e, joined: t }, n, r) {
+function jE({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? gE(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(gE(e)));
+	let a = t ?? xE(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(xE(e)));
 }
-var DE = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, OE = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
-function kE(e) {
-	return hE(e).replace(/[“”„]/g, "\"").replace(DE, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+var ME = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, NE = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
+function PE(e) {
+	return bE(e).replace(/[“”„]/g, "\"").replace(ME, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
 }
-var AE = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
-function jE(e) {
+var FE = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
+function IE(e) {
 	let t = [[]];
 	for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
 	return t.map((e) => e.join(" "));
 }
-function ME(e) {
-	return e.map((e) => xE(e).map((e) => ({
+function LE(e) {
+	return e.map((e) => EE(e).map((e) => ({
 		...e,
-		findMatches: TE(e.terms)
+		findMatches: AE(e.terms)
 	}))).filter(({ length: e }) => e > 0);
 }
-function NE(e) {
-	let t = kE(e).filter((e, t, n) => !AE(e, t, n)), n = ME(t.filter(OE)), r = ME(jE(t.filter((e) => !OE(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
+function RE(e) {
+	let t = PE(e).filter((e, t, n) => !FE(e, t, n)), n = LE(t.filter(NE)), r = LE(IE(t.filter((e) => !NE(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let t = hE(e), a = vE(t), o = yE(t, a), s = (e) => {
-			let n = e.map((e) => e.findMatches(t, a).concat(EE(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+		let t = bE(e), a = CE(t), o = wE(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat(jE(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
 			return n.every((e) => e.length > 0) ? n.flat() : [];
 		}, c = [...new Set(r.flatMap(s))];
 		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
 // src/lib/messaging/threadloading.ts
-var PE = 20;
-async function FE(e) {
+var zE = 20;
+async function BE(e) {
 	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
 		space: e,
 		message: t
@@ -15209,31 +15331,31 @@ async function FE(e) {
 	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
 	let n = [];
 	for (let { space: e, message: r } of t) {
-		if (n.length === PE) break;
+		if (n.length === zE) break;
 		let t = e.timeline(r.sequence);
 		t.loaded || n.push(t.loadOlder());
 	}
 	await Promise.allSettled(n);
 }
 // src/lib/messaging/search.ts
-var IE = 1024, LE = 50;
-async function RE(e, t, n) {
+var VE = 1024, HE = 50;
+async function UE(e, t, n) {
 	let { text: r, limit: i = 20 } = n;
-	if (new TextEncoder().encode(r).length > IE) throw new l("too_large", `a query has at most ${IE} bytes`);
-	if (!Number.isInteger(i) || i < 1 || i > LE) throw new l("bad_request", `limit must be 1 to ${LE}`);
+	if (new TextEncoder().encode(r).length > VE) throw new l("too_large", `a query has at most ${VE} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > HE) throw new l("bad_request", `limit must be 1 to ${HE}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return VE(t, n, i);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return KE(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await zE(e, t, {
+		if ((await e.list()).includes("search")) return await WE(e, t, {
 			...n,
 			limit: i
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return VE(t, n, i);
+	return KE(t, n, i);
 }
-async function zE(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
+async function WE(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
 	let l = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -15258,14 +15380,14 @@ async function zE(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, 
 		...l.indexing && { indexing: !0 }
 	};
 }
-function BE({ sender: e, mailFrom: t }) {
+function GE({ sender: e, mailFrom: t }) {
 	if (!t) return (t) => !e || t.sender === e;
-	let n = NE(t);
+	let n = RE(t);
 	return ({ sender: t, webhook: r }) => t === e || r?.mail === !0 && n(r.username ?? "") !== null;
 }
-async function VE(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = NE(t.text), a = BE(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
-	await FE(s);
+async function KE(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = RE(t.text), a = GE(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
+	await BE(s);
 	for (let e of s) for (let n of e.listLoaded()) {
 		let { content: s, created: c, webhook: l } = n;
 		if (!s || c.getTime() >= r || !a(n)) continue;
@@ -15292,10 +15414,10 @@ async function VE(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var HE = 429e5, UE = {
+var qE = 429e5, JE = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, WE = class {
+}, YE = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -15310,7 +15432,7 @@ var HE = 429e5, UE = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = UE[e], s = this.channels.get(o) ?? this.createChannel(o);
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = JE[e], s = this.channels.get(o) ?? this.createChannel(o);
 		this.channels.set(o, s);
 		let c = () => {
 			this.channels.get(o) === s && this.channels.delete(o);
@@ -15319,7 +15441,7 @@ var HE = 429e5, UE = {
 		});
 		try {
 			let o = Date.now() - f;
-			if (o < 0 || o > HE) throw new l("stale_channel");
+			if (o < 0 || o > qE) throw new l("stale_channel");
 			let s = El(), c = {
 				scope: this.scope,
 				resource: u,
@@ -15362,7 +15484,7 @@ var HE = 429e5, UE = {
 			createdAt: Date.now()
 		};
 	}
-}, GE = "/events", KE = 2e4, qE = 2500, JE = 3e4, YE = class {
+}, XE = "/events", ZE = 2e4, QE = 2500, $E = 3e4, eD = class {
 	url;
 	transport;
 	listener;
@@ -15377,7 +15499,7 @@ var HE = 429e5, UE = {
 	failedProbes = 0;
 	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + OC + GE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
+		this.url = e.replace(/^http/, "ws") + OC + XE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -15385,7 +15507,7 @@ var HE = 429e5, UE = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, this.lifetime = new AbortController(), Zy(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(KE, () => this.reconnectLater());
+		this.socket = e, this.lifetime = new AbortController(), Zy(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(ZE, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -15401,7 +15523,7 @@ var HE = 429e5, UE = {
 	checkConnection() {
 		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
 			this.failedProbes++, this.reconnectLater();
-		}, Math.min(qE * 2 ** this.failedProbes, KE)), this.authenticate(null));
+		}, Math.min(QE * 2 ** this.failedProbes, ZE)), this.authenticate(null));
 	}
 	cancelProbe() {
 		clearTimeout(this.probeTimer), this.probeTimer = void 0;
@@ -15414,8 +15536,8 @@ var HE = 429e5, UE = {
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(KE, () => this.reconnectLater()), this.askedAt = Date.now();
-		let n = await this.transport.authorize("GET", GE, e).catch(() => null);
+		this.schedule(ZE, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", XE, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -15431,14 +15553,14 @@ var HE = 429e5, UE = {
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, Date.now() - this.askedAt < qE / 2 && (this.failedProbes = 0), this.schedule(JE, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < QE / 2 && (this.failedProbes = 0), this.schedule($E, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, XE = 2e3;
-function ZE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, tD = 2e3;
+function nD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -15448,14 +15570,14 @@ function ZE({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function QE(e, t) {
+function rD(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function $E(e, t) {
+function iD(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -15464,7 +15586,7 @@ function $E(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var eD = class {
+var aD = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -15477,13 +15599,13 @@ var eD = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), XE);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), tD);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => $E(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => iD(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -15494,17 +15616,17 @@ var eD = class {
 	}
 };
 // src/lib/signals.ts
-function tD(e) {
+function oD(e) {
 	if (typeof AbortSignal.any == "function") return AbortSignal.any(e);
 	let t = new AbortController();
 	for (let n of e) n.aborted && t.abort(n.reason), n.addEventListener("abort", () => t.abort(n.reason), { signal: t.signal });
 	return t.signal;
 }
 // src/lib/messaging/chunks.ts
-var nD = 6e5;
-async function rD({ signal: e, waiting: t }, n) {
+var sD = 6e5;
+async function cD({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(tD([e, AbortSignal.timeout(nD)]));
+		let r = await n(oD([e, AbortSignal.timeout(sD)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
@@ -15513,20 +15635,20 @@ async function rD({ signal: e, waiting: t }, n) {
 	}
 	throw new l("cancelled");
 }
-var iD = class {
+var lD = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let i = `${this.path}/${e.id}`, { received: a } = await rD(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		let i = `${this.path}/${e.id}`, { received: a } = await cD(n, () => this.transport.attempt("PUT", i, { size: e.size }));
 		for (let o = a;; o++) {
-			if (r?.(Math.min(e.size, o * jw)), o >= Pw(e.size)) return;
-			let a = await t.slice(o * jw, (o + 1) * jw).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, o * dw)), o >= mw(e.size)) return;
+			let a = await t.slice(o * dw, (o + 1) * dw).arrayBuffer().catch((e) => {
 				throw new l("file_unreadable", String(e));
-			}), s = await Gw(e, o, a);
-			await rD(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+			}), s = await Tw(e, o, a);
+			await cD(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
 				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -15534,27 +15656,27 @@ var iD = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await rD(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await cD(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new l("network", String(e));
 		}));
-		return Kw(e, t, new Uint8Array(r));
+		return Ew(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, aD = "image/jpeg", oD = 640, sD = .8, cD = 50 << 20;
-async function lD(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > cD) return null;
+}, uD = "image/jpeg", dD = 640, fD = .8, pD = 50 << 20;
+async function mD(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > pD) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, oD / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, dD / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: aD,
-				quality: sD
+				type: uD,
+				quality: fD
 			})
 		};
 	} catch {
@@ -15563,7 +15685,7 @@ async function lD(e) {
 		t?.close();
 	}
 }
-function uD(e) {
+function hD(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -15582,7 +15704,7 @@ function uD(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var dD = 3, fD = 20, pD = class extends EventTarget {
+var gD = 3, _D = 20, vD = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -15595,25 +15717,25 @@ var dD = 3, fD = 20, pD = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await eT(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, dD);) {
+		let n = await Pw(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, gD);) {
 			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!i) return [];
-			let a = await oT(n, {
+			let a = await Bw(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, i), o = C(typeof a?.image == "string" ? a.image : ""), s = uD(o);
+			}, i), o = C(typeof a?.image == "string" ? a.image : ""), s = hD(o);
 			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([o], { type: aD })), t = Number(a?.pages);
+			r.push(new Blob([o], { type: uD })), t = Number(a?.pages);
 		}
 		let [i] = this.cache.set(e.id, r).keys();
-		return i && this.cache.size > fD && this.cache.delete(i), r;
+		return i && this.cache.size > _D && this.cache.delete(i), r;
 	}
-}, mD = class {
+}, yD = class {
 	name;
 	size;
 	host;
@@ -15628,7 +15750,7 @@ var dD = 3, fD = 20, pD = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Lw(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = _w(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -15668,10 +15790,10 @@ var dD = 3, fD = 20, pD = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > Aw) throw new l("file_too_large", `a file has at most ${Aw} bytes`);
-		let r = await this.storeFile(e), i = await lD(this.source);
+		if (this.size > uw) throw new l("file_too_large", `a file has at most ${uw} bytes`);
+		let r = await this.storeFile(e), i = await mD(this.source);
 		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Fw(i.image.size),
+			...hw(i.image.size),
 			width: i.width,
 			height: i.height
 		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
@@ -15689,19 +15811,19 @@ var dD = 3, fD = 20, pD = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Fw(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = hw(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, hD = "sotto.upload ", gD = 1728e5, _D = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, bD = "sotto.upload ", xD = 1728e5, SD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function vD() {
+function CD() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(hD) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(bD) && localStorage.removeItem(e);
 	} catch {}
 }
-var yD = class {
+var wD = class {
 	backend;
 	writer;
 	resource;
@@ -15712,15 +15834,15 @@ var yD = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(hD))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(bD))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < gD)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < xD)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === _D(e) ? Bw(i) : null;
+					}, a.sealed), o = i?.source === SD(e) ? bw(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -15734,9 +15856,9 @@ var yD = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: _D(t)
+					source: SD(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(hD + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(bD + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -15747,29 +15869,29 @@ var yD = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(hD + e);
+			localStorage.removeItem(bD + e);
 		} catch {}
 	}
-}, bD = 50, xD = 3e5, SD = class {
+}, TD = 50, ED = 3e5, DD = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new pD(t, r.id), this.host = {
+		this.documents = new vD(t, r.id), this.host = {
 			changed: n,
-			chunks: new iD(t, r.id),
-			log: new yD(e, i, PC(r)),
+			chunks: new lD(t, r.id),
+			log: new wD(e, i, PC(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new mD(this.host, e);
+		return new yD(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Pw(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === mw(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -15777,9 +15899,9 @@ var yD = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(xD) }), r = uD(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(ED) }), r = hD(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-		let i = new Blob([n], { type: aD });
+		let i = new Blob([n], { type: uD });
 		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
@@ -15793,9 +15915,9 @@ var yD = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > bD && this.previews.delete(n);
+		n && this.previews.size > TD && this.previews.delete(n);
 	}
-}, CD = 64, wD = 1e6, TD = 6e4, ED = 16, DD = ({ kind: e }) => e === "joined" || e === "left", OD = class e {
+}, OD = 64, kD = 1e6, AD = 6e4, jD = 16, MD = ({ kind: e }) => e === "joined" || e === "left", ND = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -15831,7 +15953,7 @@ var yD = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.subjects.push(e.authId);
 				}
-				e = n.length === CD && t < wD;
+				e = n.length === OD && t < kD;
 			}
 		}
 	}
@@ -15856,11 +15978,11 @@ var yD = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(DD);
+		let n = e.filter(MD);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!DD(e)) return e;
+			if (!MD(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -15871,8 +15993,8 @@ var yD = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += ED) {
-			let r = e.slice(n, n + ED), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += jD) {
+			let r = e.slice(n, n + jD), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -15888,16 +16010,16 @@ var yD = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= TD);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= AD);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, kD = {
+}, PD = {
 	added: [],
 	removed: []
-}, AD = 2592e6, jD = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < AD;
-async function MD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = jD(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return kD;
+}, FD = 2592e6, ID = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < FD;
+async function LD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = ID(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return PD;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -15907,38 +16029,45 @@ async function MD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 		removed: c.filter((e) => u(e) || !d(e))
 	};
 }
-var ND = 4;
-async function PD(e) {
+var RD = 4;
+async function zD(e) {
 	let t = e.map(({ account: e, moderator: t }) => `${e} ${t ? "moderator" : "participant"}\n`).sort(), n = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(t.join(""))), 0, 16);
 	return Array.from(n, (e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function FD(e, t, n) {
-	if (t.length > 200) return null;
-	let { authorizations: r, memberDigest: i } = await n.queryResource(t.length > 0 ? { authIds: t } : {});
-	if (!i) return null;
-	let a = r.filter(({ suspended: e }) => !e).sort((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)), o = [...e.filter(({ account: e }) => !t.includes(e)), ...a.map((e) => ({
+async function BD(e, t, n, r = !1) {
+	if (t.length > Math.max(200, e.length)) return null;
+	let i = [], a;
+	for (let e = 0; e === 0 || e < t.length; e += 200) {
+		let o = t.slice(e, e + 200), s = r && e + 200 >= t.length, c = await n.queryResource({
+			...o.length > 0 && { authIds: o },
+			...s && { digest: !0 }
+		});
+		i.push(...c.authorizations), a = c.memberDigest;
+	}
+	if (!a) return null;
+	let o = i.filter(({ suspended: e }) => !e).sort((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)), s = new Set(t), c = [...e.filter(({ account: e }) => !s.has(e)), ...o.map((e) => ({
 		account: n.accountOf(e),
 		moderator: e.role === "moderator",
 		addedBy: e.addedBy ?? ""
 	}))];
-	if (await PD(o) === i) return {
-		members: o,
-		digest: i
+	if (await zD(c) === a) return {
+		members: c,
+		digest: a
 	};
-	let s = await n.queryResource({ count: Math.min(200, o.filter(({ moderator: e }) => e).length + ND) }), c = new Set(s.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
-	return o = o.map((e) => ({
+	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + RD) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
+	return c = c.map((e) => ({
 		...e,
-		moderator: c.has(e.account)
-	})), await PD(o) === i ? {
-		members: o,
-		digest: i
+		moderator: u.has(e.account)
+	})), await zD(c) === a ? {
+		members: c,
+		digest: a
 	} : null;
 }
 // src/lib/messaging/access.ts
-function ID({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function VD({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var LD = class {
+var HD = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -15959,7 +16088,7 @@ var LD = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: ID(r, e)
+				authorizations: VD(r, e)
 			};
 		}));
 	}
@@ -15979,11 +16108,11 @@ var LD = class {
 		}
 		return n;
 	}
-}, RD = 1e4;
-function zD({ authId: e }, t) {
+}, UD = 1e4;
+function WD({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var BD = class {
+var GD = class {
 	access;
 	services;
 	space;
@@ -15991,7 +16120,7 @@ var BD = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new LD(e, PC(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new HD(e, PC(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -16011,20 +16140,20 @@ var BD = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await kw(this.services.backend, PC(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await ET(this.services.backend, PC(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < RD) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < UD) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
 		if (t.peer && ![t.peer, r.account].map(NC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
 		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === NC(r.account);
 		!t.peer && c && (s.memberCount ?? (await this.access.fetchResource()).authorizations.length) > a && (await this.repairMembers(), s = await o());
 		let { authorizations: u, currentKeyUri: d = "" } = s;
-		if (t.peer && u.some((e) => ![t.peer, r.account].includes(zD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
+		if (t.peer && u.some((e) => ![t.peer, r.account].includes(WD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
 		if (s.services?.includes("xmpp") && !tw(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: d,
@@ -16032,7 +16161,7 @@ var BD = class {
 			fetchedAt: e
 		}, this.current;
 	}
-}, VD = 200, HD = class {
+}, KD = 200, qD = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -16052,23 +16181,23 @@ var BD = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += VD) {
+		for (let n = 0;; n += KD) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: VD
+				count: KD
 			}));
 			for (let n of r) {
-				let r = zD(n, this.space);
+				let r = WD(n, this.space);
 				if (e || NC(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < VD) return t;
+			if (r.length < KD) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: zD(e, this.space),
+			account: WD(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -16076,11 +16205,11 @@ var BD = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, UD = 50, WD = 1e3, GD = class {
+}, JD = 50, YD = 1e3, XD = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = kD;
+	disputes = PD;
 	services;
 	space;
 	writer;
@@ -16096,7 +16225,7 @@ var BD = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new HD(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new OD(e.backend.kms, PC(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new qD(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new ND(e.backend.kms, PC(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -16125,7 +16254,7 @@ var BD = class {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: zD(e, this.space),
+			account: WD(e, this.space),
 			role: e.role
 		}));
 		this.adoptPositions(t);
@@ -16146,7 +16275,7 @@ var BD = class {
 		let t = /* @__PURE__ */ new Set();
 		for (let n = 0; n < e.length; n += 200) {
 			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + 200) });
-			for (let e of r) t.add(zD(e, this.space));
+			for (let e of r) t.add(WD(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -16156,7 +16285,7 @@ var BD = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (i !== "moderator" || this.isGuest || this.checkedRestore === o) return;
 		let s = await this.fetchSummary();
-		(((t ?? a) !== a || s.group !== n?.id || s.departed) && !this.listed || r && jD(r)) && await this.list(), this.checkedRestore = o;
+		(((t ?? a) !== a || s.group !== n?.id || s.departed) && !this.listed || r && ID(r)) && await this.list(), this.checkedRestore = o;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
@@ -16186,16 +16315,16 @@ var BD = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	async update(e, t = !0) {
-		let { listed: n, version: { changes: r }, writer: { access: i } } = this;
-		if (!n || this.isLarge || this.disputes.added.length + this.disputes.removed.length > 0) return !1;
-		let [a, o] = [++this.requests, i.recovery?.restoreDate], s = await this.fetchSummary();
-		if (!s.digest || s.departed) return !1;
+		let { listed: n, version: { changes: r }, writer: { access: i }, isLarge: a } = this;
+		if (!n || this.disputes.added.length + this.disputes.removed.length > 0) return !1;
+		let [o, s] = [++this.requests, i.recovery?.restoreDate], c = await this.services.transport.call("GET", `${this.path}?summary=true${a ? "&digest=true" : ""}`);
+		if (!c.digest || c.departed) return !1;
 		await this.changes.refresh();
-		let { count: c, suspended: l } = this.changes, u = await FD(n, this.changes.listChanged(r), {
+		let { count: l, suspended: u } = this.changes, d = await BD(n, this.changes.listChanged(r), {
 			queryResource: (e) => Q(() => i.queryResource(e)),
-			accountOf: (e) => zD(e, this.space)
-		});
-		return a === this.requests ? i.recovery?.restoreDate !== o || (s.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (u && this.adoptList(u.members, this.space.peer ? [] : l, c), this.services.changed(), !u || u.digest !== s.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, WD)), this.update(e, !1)) : !1 : ((s.readSum ?? 0) !== this.version.readSum && (e || n.length <= UD) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
+			accountOf: (e) => WD(e, this.space)
+		}, a);
+		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, YD)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= JD) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
 	}
 	adoptList(e, t, n) {
 		[this.listed, this.version.changes] = [e, n], this.absent = t.filter((t) => !e.some((e) => e.account === t));
@@ -16227,7 +16356,7 @@ var BD = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await kw(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await ET(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -16235,7 +16364,7 @@ var BD = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await MD(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await LD(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -16244,7 +16373,7 @@ var BD = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : kD;
+		}).catch(() => null) : PD;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
@@ -16264,7 +16393,7 @@ var BD = class {
 		for (let n = 0; n < t.length; n += 200) await this.authorizeBatch(e, t.slice(n, n + 200));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => zD(e, this.space))), a = t.length - i.size;
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => WD(e, this.space))), a = t.length - i.size;
 		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${AC} members`);
 		await Q(() => this.services.backend.kms.authorize(PC(this.space), t, e));
 		try {
@@ -16293,14 +16422,14 @@ var BD = class {
 	}
 };
 // src/lib/messaging/unread.ts
-function KD(e, t) {
+function ZD(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function qD({ unread: e, read: t, sequence: n, mentioned: r }) {
+function QD({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -16314,7 +16443,7 @@ function qD({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function JD(e, t, n) {
+function $D(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -16322,8 +16451,8 @@ function JD(e, t, n) {
 		version: i.version
 	};
 }
-function YD(e, t, n) {
-	let r = qD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function eO(e, t, n) {
+	let r = QD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -16355,10 +16484,10 @@ function YD(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var XD = 300, ZD = 3e4, QD = 2e3, $D = ({ sequence: e, updated: t }) => ({
+var tO = 300, nO = 3e4, rO = 2e3, iO = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), eO = class {
+}), aO = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -16376,10 +16505,10 @@ var XD = 300, ZD = 3e4, QD = 2e3, $D = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = $D(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = iO(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= YD(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= eO(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -16413,7 +16542,7 @@ var XD = 300, ZD = 3e4, QD = 2e3, $D = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, KD(this.marks.get(e), {
+		this.marks.set(e, ZD(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -16435,13 +16564,13 @@ var XD = 300, ZD = 3e4, QD = 2e3, $D = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < QD), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < rO), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), XC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), ZD));
-			}), await new Promise((e) => setTimeout(e, XD)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), XC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), nO));
+			}), await new Promise((e) => setTimeout(e, tO)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c }) {
@@ -16459,10 +16588,10 @@ var XD = 300, ZD = 3e4, QD = 2e3, $D = ({ sequence: e, updated: t }) => ({
 		}), u && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = $D(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(qD(e)) !== JSON.stringify(qD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = iO(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(QD(e)) !== JSON.stringify(QD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = $D(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = iO(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	joinThread(e, t) {
 		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
@@ -16476,7 +16605,7 @@ var XD = 300, ZD = 3e4, QD = 2e3, $D = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : JD(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : $D(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -16516,7 +16645,7 @@ var XD = 300, ZD = 3e4, QD = 2e3, $D = ({ sequence: e, updated: t }) => ({
 			this.isPerThread,
 			this.joinedThreads.size
 		]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = $D(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = iO(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
 		this.computed = null, t && t === JSON.stringify([
@@ -16530,7 +16659,7 @@ var XD = 300, ZD = 3e4, QD = 2e3, $D = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function tO(e, t) {
+function oO(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -16538,7 +16667,7 @@ function tO(e, t) {
 	}
 	return n;
 }
-var nO = class {
+var sO = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -16565,20 +16694,20 @@ var nO = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[tO(this.known, e)];
+		let t = this.known[oO(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(tO(this.known, e), tO(this.known, t + 1));
+		return this.known.slice(oO(this.known, e), oO(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(tO(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(oO(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, tO(this.known, e + 1));
+		let t = this.known.splice(0, oO(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -16590,13 +16719,14 @@ var nO = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, rO = class {
+}, cO = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
 	members;
 	files;
 	reads;
+	reactions;
 	offline;
 	writer;
 	services;
@@ -16614,7 +16744,7 @@ var nO = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = PC(t), this.path = `/spaces/${t.id}`, this.reads = new eO(e, t), this.offline = new eD(t.id, e.backend.cache), this.writer = new BD(e, t, () => this.members.settleDepartures()), this.members = new GD(e, t, this.writer, () => this.state), this.files = new SD(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = PC(t), this.path = `/spaces/${t.id}`, this.reads = new aO(e, t), this.reactions = new iT(e, this.path, this.resource), this.offline = new aD(t.id, e.backend.cache), this.writer = new GD(e, t, () => this.members.settleDepartures()), this.members = new XD(e, t, this.writer, () => this.state), this.files = new DD(e, t, this.writer);
 	}
 	get info() {
 		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === NC(this.services.backend.account) ? "" : this.domain;
@@ -16640,14 +16770,14 @@ var nO = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new nO((t) => this.history({
+		let t = this.timelines.get(e) ?? new sO((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => ZE(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => nD(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -16658,14 +16788,14 @@ var nO = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => QE(t, e))).messages[0];
+		}), (t) => rD(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		yT(n);
+		$w(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -16687,7 +16817,7 @@ var nO = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(bT(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(eT(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -16749,7 +16879,7 @@ var nO = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Iw(n.files)
+			files: gw(n.files)
 		}))());
 	}
 	async update(e) {
@@ -16820,20 +16950,22 @@ var nO = class {
 		this.state = e, this.title.text === null && (this.title = {
 			data: "",
 			text: null
-		}), this.writer.forgetKey(), this.reads.rewind(e), this.members.changes.discardCopy(), this.offline.generation++;
+		}), this.writer.forgetKey(), this.reads.rewind(e), this.members.changes.discardCopy(), this.reactions.discard(), this.offline.generation++;
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => xT(t, this.resource, e))));
-		for (let { sender: e, webhook: t, sequence: n } of r) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
+		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => nT(t, this.resource, e))));
+		for (let { sender: e, webhook: t, sequence: n } of i) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
-		let i = r.map((e) => n && e.content?.quote ? {
+		let a = i.map((e) => n && e.content?.quote ? {
 			...e,
-			content: uT(e.content, this.id)
+			content: Ww(e.content, this.id)
 		} : e);
-		return this.members.changes.attributeNotices(i, this.members.isLarge);
+		for (let { sequence: e, deleted: t } of i) t && this.reactions.discard(e, e);
+		let o = r ? a : await Promise.all(a.map((e) => this.reactions.complete(e)));
+		return this.members.changes.attributeNotices(o, this.members.isLarge);
 	}
 	async absorb(e) {
 		let { account: t } = this.services.backend, n = await this.decryptMessages(e);
@@ -16852,6 +16984,12 @@ var nO = class {
 		for (let { sender: t, sequence: n } of e) this.noteRead(t, n);
 		return n;
 	}
+	async absorbReactions(e, t) {
+		let n = this.reactions.apply(e, t);
+		if (this.services.backend.defersReactions) return n.catch(() => void 0), this.services.changed(), [];
+		let r = await n;
+		return r ? (this.mergeMessages([r]), this.services.changed(), [r]) : null;
+	}
 	noteRead(e, t) {
 		this.advanceRead(e, t), this.services.changed();
 	}
@@ -16865,6 +17003,7 @@ var nO = class {
 		});
 	}
 	discardExpired(e) {
+		this.reactions.discard(0, e);
 		let t = [...this.timelines.values()].flatMap((t) => t.expire(e));
 		for (let { sequence: e } of t) this.fetchMessage(e).catch(() => void 0);
 	}
@@ -16884,7 +17023,7 @@ var nO = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, iO = 6e4, aO = class {
+}, lO = 6e4, uO = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -16925,12 +17064,12 @@ var nO = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(iO, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(lO, ...e))), this.services.changed();
 	}
-}, oO = (e) => e.map((e) => ({
+}, dO = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), sO = class e {
+})), fO = class e {
 	account;
 	directory;
 	outbox;
@@ -16961,7 +17100,7 @@ var nO = class {
 			backend: e,
 			transport: new QC(e),
 			changed: t
-		}, this.channel = new WE(this.services), this.statuses = new aO(this.services), this.push = new DT(this.services.transport), this.directory = new lw(this.services), this.outbox = new ET(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new YE(e.origin, this.services.transport, {
+		}, this.channel = new YE(this.services), this.statuses = new uO(this.services), this.push = new MT(this.services.transport), this.directory = new lw(this.services), this.outbox = new jT(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new eD(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
@@ -17007,7 +17146,7 @@ var nO = class {
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => kw(this.services.backend, o, "group"));
+		n && r.length === 1 && await Q(() => ET(this.services.backend, o, "group"));
 		let c = await Q(() => a.seal({
 			purpose: "title",
 			resource: o,
@@ -17018,7 +17157,7 @@ var nO = class {
 			kind: "group",
 			moderated: n,
 			title: c,
-			members: oO(r)
+			members: dO(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -17030,14 +17169,14 @@ var nO = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => kw(this.services.backend, n, "direct")), this.register({
+		return await Q(() => ET(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: oO([e])
+			members: dO([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		yT(n);
+		$w(n);
 		let r = El();
 		return await this.outbox.add({
 			id: r,
@@ -17048,10 +17187,10 @@ var nO = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return RE(this.channel, this.spaces, e);
+		return UE(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new Dw(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new wT(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -17096,7 +17235,7 @@ var nO = class {
 		let t = this.followers.get(e.id);
 		if (t) return t;
 		if (!MC(e.id)) throw new l("sealed", "malformed space ID");
-		let n = new rO(this.services, e), r = new Ow(n, this.isListed ? {
+		let n = new cO(this.services, e), r = new TT(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -17153,6 +17292,9 @@ var nO = class {
 			case "typing": return this.activity.noteTyping(e.space, e.thread ?? 0, e.account, !0);
 			case "preview": return this.getSpace(e.space)?.files.documents.noteRendered();
 			case "read": return e.account === this.account ? this.getSpace(e.space)?.noteOwnRead(e.sequence) : this.getSpace(e.space)?.noteRead(e.account, e.sequence);
+			case "reactions":
+				this.guard(e.space, this.followers.get(e.space)?.receiveReactions(e.sequence, e.reactions) ?? this.fetchSpace(e.space));
+				return;
 			case "space":
 			case "message": {
 				let t = this.followers.get(e.space), n = t ? e.type === "message" ? t.receive(e.message) : this.refreshSpace(t) : this.fetchSpace(e.space);
@@ -17160,7 +17302,7 @@ var nO = class {
 			}
 		}
 	}
-}, cO = 4096, lO = class {
+}, pO = 4096, mO = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -17171,7 +17313,7 @@ var nO = class {
 		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await iT(n, e, t)
+			data: await Rw(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -17179,7 +17321,7 @@ var nO = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && hT(await oT(r.key, n, t.data), r.origin);
+		return r && Yw(await Bw(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -17187,20 +17329,20 @@ var nO = class {
 		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
 		this.caches.set(a, o);
 		let s = o.get(r + t);
-		s || (o.size >= cO && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		s || (o.size >= pO && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await eT(r ? await tT(t) : t)
+			key: await Pw(r ? await Fw(t) : t)
 		})), o.set(r + t, s));
 		try {
 			let t = await s;
-			return t.resource === n && mT(e, t.origin) ? t : null;
+			return t.resource === n && Jw(e, t.origin) ? t : null;
 		} catch (e) {
 			if (o.delete(r + t), ["forbidden", "bad_request"].includes(u(e).code)) return null;
 			throw e;
 		}
 	}
-}, uO = class {
+}, hO = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -17259,10 +17401,10 @@ var nO = class {
 			}), n;
 		});
 	}
-}, dO = 3e3, fO = /* @__PURE__ */ new Map();
-async function pO(e, t, n) {
+}, gO = 3e3, _O = /* @__PURE__ */ new Map();
+async function vO(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await me(r);
-	t && await _O(o, a, t);
+	t && await SO(o, a, t);
 	let s = new BroadcastChannel(r), c = {
 		state: YS,
 		device: "",
@@ -17274,7 +17416,7 @@ async function pO(e, t, n) {
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => vD(),
+		eraseSiteData: async () => CD(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -17287,43 +17429,43 @@ async function pO(e, t, n) {
 		session: c
 	};
 }
-async function mO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await pO(o, i, a);
+async function yO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await vO(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
 		await (n ? new DC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(vS(e));
 	}
-	await hO(s, r), u.device = u.state.device;
-	let d = await vO(o, s, c, l("outbox"));
+	await bO(s, r), u.device = u.state.device;
+	let d = await CO(o, s, c, l("outbox"));
 	return u.client = d, addEventListener("online", () => d.reconnect()), $S(() => void s.active()), d;
 }
-async function hO(e, t) {
+async function bO(e, t) {
 	let n = new EC(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, dO));
+			await new Promise((e) => setTimeout(e, gO));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function gO({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = fO.get(n) ?? new EC((await pO(n)).agent.confirmationHost);
-	fO.set(n, r), await r.confirm(t);
+async function xO({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = _O.get(n) ?? new EC((await vO(n)).agent.confirmationHost);
+	_O.set(n, r), await r.confirm(t);
 }
-async function _O(e, t, n) {
+async function SO(e, t, n) {
 	let r = await e.get("trust") ?? await oS(t);
 	if (!r) throw new l("no_accounts");
 	await e.put("trust", await aS(r, n));
 }
-async function vO(e, t, n, r) {
-	return sO.start({
+async function CO(e, t, n, r) {
+	return fO.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new lO(() => t.keys()),
-		outbox: new uO(n, r),
+		keyring: new mO(() => t.keys()),
+		outbox: new hO(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -17336,42 +17478,42 @@ async function vO(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function yO() {
+function wO() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function bO({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return xO(e, r, async (e) => e.signInWithKey(t, await Dl(n)));
+async function TO({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return EO(e, r, async (e) => e.signInWithKey(t, await Dl(n)));
 }
-async function xO(e, t, n) {
+async function EO(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ye();
-	t && await _O(a, i, t);
+	t && await SO(a, i, t);
 	let o = null, s = new xC({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: yO(),
+		alone: wO(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(vS(e)), o = await vO(r, s, a, yO());
+		await s.start(), await n(s).catch(vS(e)), o = await CO(r, s, a, wO());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function SO({ server: e, assertion: t, identityFingerprint: n }) {
-	return xO(e, n, async (e) => {
+function DO({ server: e, assertion: t, identityFingerprint: n }) {
+	return EO(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { l as Failure, GS as Meeting, c as SottoRoom, gO as confirmSignIn, bO as connectBot, mO as connectMessaging, SO as connectSignedUser, qx as isBot, WS as join, ZT as locateMatches, JS as resetLinks };
+export { l as Failure, GS as Meeting, c as SottoRoom, xO as confirmSignIn, TO as connectBot, yO as connectMessaging, DO as connectSignedUser, qx as isBot, WS as join, nE as locateMatches, JS as resetLinks };

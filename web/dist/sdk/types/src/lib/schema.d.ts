@@ -1230,6 +1230,7 @@ export interface Messaging {
         readonly "kind": "text" | "joined" | "left";
         readonly "omitted"?: number;
         readonly "reactions"?: readonly (Messaging["Reactions"])[] | null;
+        readonly "reactionsVersion"?: number;
         readonly "replies"?: number;
         readonly "revision"?: number;
         readonly "sender": string;
@@ -1318,6 +1319,16 @@ export interface Messaging {
     "PushSubscription": {
         readonly "endpoint": string;
         readonly "keys": Messaging["PushKeys"];
+    };
+    "ReactionChange": {
+        readonly "content"?: Messaging["Sealed"];
+        readonly "sender": string;
+        readonly "version": number;
+    };
+    "ReactionChanges": {
+        readonly "changes": readonly (Messaging["ReactionChange"])[];
+        readonly "more": boolean;
+        readonly "version": number;
     };
     "Reactions": {
         readonly "content": Messaging["Sealed"];

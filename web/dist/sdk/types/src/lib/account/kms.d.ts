@@ -27,6 +27,7 @@ export interface MemberQuery {
     authIds?: readonly string[];
     after?: number;
     count?: number;
+    digest?: true;
 }
 /** The directory group that a resource follows. `state` is `current`, `waiting` or `deleted`. */
 export interface FollowedGroup {

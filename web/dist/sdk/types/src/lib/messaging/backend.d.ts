@@ -11,6 +11,8 @@ export interface Backend {
     readonly showsQuotes?: boolean;
     /** Keeps only a part of the members of a large space in `Members.current`. */
     readonly pagesMembers?: boolean;
+    /** Leaves it to views to load the reactions that a message does not carry, with `Space.reactions`. */
+    readonly defersReactions?: boolean;
     /** The offline cache. The SDK has none. */
     readonly cache?: HistorySource;
     readonly marks?: PendingMarks;

@@ -57,5 +57,7 @@ export interface Message {
 /** Fails with `too_large` if the appliance would refuse the content. */
 export declare function checkContent(content: Content): void;
 export declare function reactionsContext(target: Pick<Message, 'sender' | 'id'>): Pick<Context, 'purpose' | 'message'>;
+/** Returns one member's reactions, or none if they are unreadable. */
+export declare function decryptEmoji(keyring: Pick<Keyring, 'open'>, resource: string, target: Pick<Message, 'sender' | 'id'>, { sender, content }: wire.Reactions): Promise<string[]>;
 /** Fails only if the KMS cannot be asked. */
 export declare function decryptMessage(keyring: Pick<Keyring, 'open'>, resource: string, stored: wire.Message): Promise<Message>;

@@ -26,6 +26,12 @@ export type Members = Messaging['Members'];
 export type MemberChange = Messaging['MemberChange'];
 export type NewSpace = Messaging['NewSpace'];
 export type Message = Messaging['Message'];
+export type Reactions = Messaging['Reactions'];
+export type ReactionChanges = Messaging['ReactionChanges'];
+/** `previous` is the version of the message before the change. */
+export type ReactionEvent = Messaging['ReactionChange'] & {
+    previous: number;
+};
 export type Unread = Messaging['Unread'];
 export type UnreadThread = Messaging['UnreadThread'];
 export type UnreadMention = Messaging['UnreadMention'];
@@ -61,6 +67,11 @@ export type Event = {
     type: 'message';
     space: string;
     message: Message;
+} | {
+    type: 'reactions';
+    space: string;
+    sequence: number;
+    reactions: ReactionEvent;
 } | {
     type: 'space';
     space: string;

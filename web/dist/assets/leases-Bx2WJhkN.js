@@ -1,0 +1,1 @@
+export{n as sendStoredChanges}from"./leases-xXM9j9rD.js";

@@ -1,1 +1,0 @@
-import"./playerdialog-BjW4k8_5.js";import{Br as e,Sr as t,er as n}from"./index-BFSnp7G5.js";import{n as r,t as i}from"./recordinglist-CJ7cl0ED.js";function a({app:a,state:o}){let s=r(a,o.room);return o.dialog===`recordings`?t(n,{name:`recordings`,title:e(`recordings.title`),onClose:()=>a.dialog(``),children:t(i,{model:s})}):null}export{a as RecordingsDialog};
