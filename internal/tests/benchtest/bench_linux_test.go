@@ -199,9 +199,10 @@ func TestCredentialsAndLimits(t *testing.T) {
 		t.Errorf("got %+v, want 15 connections and the refusal", r)
 	}
 	expectAllLeft(t, l)
-	// A busy machine may end the run first.
-	if r := runBench(t, capacity, flags...); len(r.Steps) != 1 || r.Limit != "refused" && r.Limit != "generator" && r.Limit != "quality" {
-		t.Errorf("got %+v, want one step", r)
+	// The five who join before the refusal make a second step. A busy machine may end the run at either.
+	r = runBench(t, capacity, flags...)
+	if isBusy := r.Limit == "generator" || r.Limit == "quality"; !isBusy && (r.Limit != "refused" || len(r.Steps) != 2) || len(r.Steps) > 2 {
+		t.Errorf("got %+v, want two steps and the refusal", r)
 	}
 	expectAllLeft(t, l)
 }
