@@ -257,6 +257,30 @@ func TestMeetingMailIsLimitedAndNotRepeated(t *testing.T) {
 	})
 }
 
+func TestSeriesIsMailedWithOrWithoutAnEnd(t *testing.T) {
+	eachWithMail(t, func(r mailRig) {
+		_, bob := r.join(r.admin, "bob")
+		_, carol := r.join(r.admin, "carol")
+		for i, c := range []struct {
+			rule, want string
+			last       time.Time
+		}{
+			{"FREQ=WEEKLY;COUNT=2", "Repeats weekly until Fri, Dec 25, 2026\n", begin.AddDate(0, 0, 7)},
+			{"FREQ=WEEKLY", "Repeats weekly\n", begin.AddDate(73, 0, 0)},
+		} {
+			must.Succeed(r, r.post(tokens.AdmitAppliance(r.Open()), alerts.MeetingPath, ical.MeetingMail{
+				Organizer: bob.User.ID, Added: []string{carol.User.ID}, UID: "m_1@sotto", Sequence: int64(i), Room: "room", Start: begin, Minutes: 30,
+				TimeZone: "Europe/London", Repeat: "weekly", Rule: c.rule, FirstLocal: begin, Last: c.last,
+			}, nil))
+			r.expectMessages(1)
+			parts := r.sink.Take(r.T, "carol@example.org", "has invited you").Parts
+			if !strings.Contains(parts["text/plain"], c.want) || !strings.Contains(parts["text/calendar"], "\nRRULE:"+c.rule+"\n") {
+				r.Errorf("no %q or rule %s in %q", c.want, c.rule, parts)
+			}
+		}
+	})
+}
+
 func TestAlertsAreMailedOncePerCluster(t *testing.T) {
 	eachWithMail(t, func(r mailRig) {
 		full := alerts.HealthFinding{Kind: "disk_full", Subject: "disk"}

@@ -27,8 +27,6 @@ const (
 	meetingsPerOrganisation = 5000
 )
 
-const maxSeriesLength = 20 * 365 * 24 * time.Hour
-
 // meetingMailer mails calendar invitations (RFC 6047) to the accounts that the appliance names.
 type meetingMailer struct {
 	core  *core.Core
@@ -50,8 +48,8 @@ func (s *meetingMailer) register(api huma.API) {
 				return nil, err
 			}
 			zone, err := time.LoadLocation(in.Body.TimeZone)
-			if err != nil || in.Body.Last.Sub(in.Body.Start) > maxSeriesLength {
-				return nil, core.BadRequest(errors.New("the time zone is unknown, or the series is too long"))
+			if err != nil {
+				return nil, core.BadRequest(errors.New("the time zone is unknown"))
 			}
 			if enabled, err := core.Read(ctx, s.core, s.queue.settings.isEnabled); !enabled {
 				return nil, err
@@ -118,8 +116,10 @@ func (m meeting) composeMessage(template string, to core.Account, now time.Time)
 		Organizer:  ical.Person{Name: m.organizer.Name, Email: m.settings.From}, Attendee: ical.Person{Name: to.Name, Email: to.Email},
 	}
 	when := l.Translate("meeting.time", l.FormatTime(m.Start.In(m.zone)), strconv.Itoa(m.Minutes))
-	if m.Repeat != "" {
+	if strings.Contains(m.Rule, "COUNT=") {
 		when += "\n" + l.Translate("meeting.repeat", l.Translate("repeat."+m.Repeat), l.FormatDate(m.Last.In(m.zone)))
+	} else if m.Repeat != "" {
+		when += "\n" + l.Translate("meeting.endless", l.Translate("repeat."+m.Repeat))
 	}
 	out := message.Message{
 		Language: l, To: to.Email, ReplyTo: m.organizer.Email, Subject: l.Translate(template+".subject", m.Title),
