@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/system/mount"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -143,6 +144,9 @@ func (c settingsSet) Run(client *ctl.Client) (err error) {
 			return fmt.Errorf("ctl: argument %d: want KEY=VALUE", i+1)
 		}
 		if file, isFile := strings.CutPrefix(text, "@"); isFile {
+			if err := mount.Await(file, mount.LongWait, func() error { mount.Ping(file); return nil }); err != nil {
+				return fmt.Errorf("ctl: %w; check its server and the network, or name another file", err)
+			}
 			if text, err = config.ReadSecret(file); err != nil {
 				return err
 			}
