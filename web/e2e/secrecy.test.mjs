@@ -88,15 +88,17 @@ async function sampleMeeting(ann, ben, sources) {
   }
   const counts = await countReceived()
   await until('Ben receives every source', async () => (await countReceived()).every((count, i) => count > counts[i] + 10))
+  // A frame that changes little is too short to be a sample.
+  await until('every source has enough samples', async () => {
+    const samples = await ann.do(() => window.samples)
+    return sources.every((source) => selectRandom(samples[source] ?? []).length > 5)
+  })
 
   const contents = nodeContents()
   // The node holds an audio packet only briefly, so the samples must reach up to the time of the copy.
   const samples = await ann.do(() => window.samples)
   const secrets = { chat: [Buffer.from(text)], ...await keysOf(ann, [0, 1, 2, 3]) }
-  for (const source of sources) {
-    secrets[source] = selectRandom(samples[source])
-    assert.ok(secrets[source].length > 5, `too few samples of the ${source}`)
-  }
+  for (const source of sources) secrets[source] = selectRandom(samples[source])
   return { contents, secrets }
 }
 
