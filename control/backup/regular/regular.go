@@ -229,6 +229,7 @@ func (k *Keeper) Step(ctx context.Context, now time.Time) (next time.Time) {
 func (k *Keeper) runBackup(ctx context.Context, reading time.Time) time.Time {
 	now, s := reading.UTC().Truncate(time.Second), &k.status // as in names; reading keeps its monotonic part
 	retentionTime := k.advanceClock(reading)
+	newest := k.findNewestAttempt(now)
 	k.previous, s.Running = s.getLastAttempt(), now
 	k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where))
 	name, size, err := k.backUpReclaiming(ctx, now, retentionTime)
@@ -238,6 +239,7 @@ func (k *Keeper) runBackup(ctx context.Context, reading time.Time) time.Time {
 	k.tell("backup", err)
 	if err == nil { // the rest of the set need not wait for the remaining steps
 		k.recordAttempt(k.loadGaps(nil, now), now)
+		k.recordDeparture(name, newest)
 		s.Stored, s.SignedFile, s.Signer = time.Now().UTC(), "", ""
 		if key := k.cfg.Source.SigningKey; key != nil {
 			s.SignedFile, s.Signer = name.String(), fmt.Sprintf("%x", key.Public())

@@ -27,8 +27,9 @@ func (k *Keeper) checkRewind(ctx context.Context, now time.Time) error {
 		return nil
 	}
 	list := k.loadGaps(names, now)
+	others, away := parseDepartures(k.status.Departures).resolve(names)
 	if len(forgotten) > 0 {
-		rewind := describeRewind(list, forgotten, now)
+		rewind := describeRewind(slices.Concat(list, away), forgotten, now)
 		line, err := k.cfg.Internal.RecordRewind(ctx, k.line, rewind)
 		if err != nil {
 			return fmt.Errorf("the destination has backups that this machine does not remember; record the rewind: %w", err)
@@ -42,6 +43,7 @@ func (k *Keeper) checkRewind(ctx context.Context, now time.Time) error {
 		}
 		k.line = line
 	}
+	k.status.Departures = others.format()
 	k.recordAttempt(list, now) // before the upload, which may be stored although the attempt never ends
 	k.tell("saving the backup status", k.status.write(k.cfg.Dir, k.cfg.Where))
 	return nil
@@ -65,11 +67,13 @@ func (k *Keeper) listForCheck(ctx context.Context) []backup.Name {
 	return slices.SortedFunc(slices.Values(slices.Concat(incremental, full)), func(a, b backup.Name) int { return a.Made.Compare(b.Made) })
 }
 
-// findForgotten returns the times of the line's backups that lie in a gap, whatever the clock says.
+// findForgotten returns the times of the line's backups that lie in a gap, or in the time that their disk
+// was away, whatever the clock says.
 func (k *Keeper) findForgotten(ctx context.Context, names []backup.Name, now time.Time) (forgotten []time.Time) {
 	list, index := k.loadGaps(names, now), lineage.NewIndex(k.cfg.Place)
+	_, away := parseDepartures(k.status.Departures).resolve(names)
 	for _, n := range names {
-		if list.find(n.Made) < 0 {
+		if list.find(n.Made) < 0 && away.find(n.Made) < 0 {
 			continue
 		}
 		if origin, known := index.FindOrigin(ctx, n); known && origin.Installation == k.installation && origin.ID == k.line.ID {
@@ -80,7 +84,8 @@ func (k *Keeper) findForgotten(ctx context.Context, names []backup.Name, now tim
 }
 
 // loadGaps returns the stored gaps, less what another node or an earlier release has added to the status.
-// Without any, the backups that are dated ahead count as this machine's, whose clock was then set back.
+// Without any, the backups that are dated ahead count as this machine's, whose clock was then set back,
+// unless they continue the ones that it remembers.
 func (k *Keeper) loadGaps(names []backup.Name, now time.Time) gaps {
 	if list := parseGaps(k.status.Gaps); len(list) > 0 {
 		if slices.ContainsFunc(names, func(n backup.Name) bool { return n.Made.Equal(k.previous) }) {
@@ -93,12 +98,21 @@ func (k *Keeper) loadGaps(names []backup.Name, now time.Time) gaps {
 		remembered = now
 	}
 	list := gaps{{remembered.Unix(), endOfTime}}
+	if slices.ContainsFunc(names, func(n backup.Name) bool { return n.Made.After(remembered) && n.Made.Sub(remembered) <= k.cfg.Full }) && !k.status.Made.IsZero() {
+		return list
+	}
 	for _, n := range names {
 		if n.Made.After(now) {
 			list = list.split(n.Made, k.cfg.Every+lateness)
 		}
 	}
 	return list
+}
+
+// findNewestAttempt returns the latest time of any attempt, which is ahead if the clock was set back.
+func (k *Keeper) findNewestAttempt(now time.Time) time.Time {
+	list := k.loadGaps(nil, now)
+	return pickLater(time.Unix(list[len(list)-1].after, 0), k.status.getLastAttempt())
 }
 
 // recordAttempt keeps the gap before a backup if the machine may have returned from an image in it: the

@@ -85,6 +85,55 @@ func TestOnlyForgottenBackupsBeginALine(t *testing.T) {
 			s.pass(time.Hour)
 			swapDisks(s, share)
 		}},
+		"image of an earlier release whose clock is behind": {1, func(s *site, _ string) {
+			returnFromImage(s, func(image *regular.Status) {
+				image.Checked, image.Gaps = time.Time{}, ""
+				s.pass(time.Hour)
+			})
+			s.pass(-9 * time.Hour)
+		}},
+		"image on the other disk whose clock stays behind": {1, func(s *site, share string) {
+			returnFromImage(s, func(*regular.Status) { s.pass(time.Hour) })
+			swapDisks(s, share)
+			s.pass(-time.Hour) // the time of the first forgotten backup
+			for range 5 {
+				s.pass(time.Hour)
+			}
+			swapDisks(s, share)
+		}},
+		"snapshot that resumes on the other disk within an interval": {1, func(s *site, share string) {
+			s.pass(time.Hour)
+			suspended := *s.keeper
+			s.now = s.now.Add(10 * time.Minute)
+			s.keeper.BackUpNow(s.Context(), s.now)
+			*s.keeper = suspended
+			swapDisks(s, share)
+			s.pass(50 * time.Minute)
+			s.pass(time.Hour)
+			swapDisks(s, share)
+		}},
+		"disk that was updated from the other while it was away": {0, func(s *site, share string) {
+			s.pass(time.Hour)
+			swapDisks(s, share)
+			s.pass(time.Hour)
+			s.pass(time.Hour)
+			must.Succeed(s, os.CopyFS(share+".other", os.DirFS(share)))
+			s.pass(time.Hour)
+			swapDisks(s, share)
+		}},
+		"rotated disks after the clock was set back": {0, func(s *site, share string) {
+			s.pass(5 * time.Hour)
+			s.pass(-270 * time.Minute)
+			swapDisks(s, share)
+			s.pass(10 * time.Hour)
+			swapDisks(s, share)
+		}},
+		"kill after an upload, and then the other disk": {0, func(s *site, share string) {
+			killAfterUpload(s)
+			swapDisks(s, share)
+			s.pass(time.Hour)
+			swapDisks(s, share)
+		}},
 		"rotated disks": {0, func(s *site, share string) {
 			for range 4 {
 				swapDisks(s, share)

@@ -39,9 +39,10 @@ type Status struct {
 	// Unusable is the name of the last full backup that was found missing or damaged.
 	Unusable string `json:"unusable,omitempty"`
 	// Checked is when the Keeper last looked for backups of its line that it has not made. Gaps has the
-	// periods in which it made none, in a format that may change.
-	Checked time.Time `json:"checked,omitzero"`
-	Gaps    string    `json:"gaps,omitempty"`
+	// periods in which it made none, and Departures the disks that it has left, in formats that may change.
+	Checked    time.Time `json:"checked,omitzero"`
+	Gaps       string    `json:"gaps,omitempty"`
+	Departures string    `json:"departures,omitempty"`
 }
 
 func (s Status) getLastAttempt() time.Time {
