@@ -115,8 +115,9 @@ for (const [transport, config, type] of [
     await cluster.call('kill', { node })
     const { address } = cluster.nodes[await findOwner(cluster, room)]
     for (const p of people) {
-      await until(`${p.name} uses ${address}`, async () => (await selectedPair(p))?.remote === address)
-      assert.match((await selectedPair(p)).type, type)
+      // An ICE restart may follow, during which no pair is selected.
+      const pair = await until(`${p.name} uses ${address}`, () => selectedPair(p).then((found) => found?.remote === address && found))
+      assert.match(pair.type, type)
     }
     await checkMedia(people)
     assert.deepEqual(await identities(), before, 'the sessions continue')
