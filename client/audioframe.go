@@ -24,8 +24,12 @@ type AudioFrame struct {
 }
 
 // WriteAudioFrame is LocalTrack.WriteFrame with an audio level. The server ranks speakers by their
-// levels, and forwards a track without levels only while it has slots to spare.
+// levels, and forwards a track without levels only while it has slots to spare. It returns ErrClosed
+// once the track is unpublished or the client has ended.
 func WriteAudioFrame(t *LocalTrack, f AudioFrame) error {
+	if t.ended.Load() {
+		return ErrClosed
+	}
 	if t.codec.kind() != webrtc.RTPCodecTypeAudio {
 		return fmt.Errorf("client: %s is not an audio track", t.source)
 	}

@@ -32,6 +32,7 @@ type LocalTrack struct {
 	keys     chan struct{}
 	feedback *queue[rtcp.Packet]
 	bound    atomic.Pointer[binding] // nil before the first answer
+	ended    atomic.Bool
 
 	frames frameWriter
 }
@@ -170,6 +171,7 @@ func (t *LocalTrack) unbind() {
 
 // end ends the track for good.
 func (t *LocalTrack) end() {
+	t.ended.Store(true)
 	t.unbind()
 	t.feedback.close()
 }

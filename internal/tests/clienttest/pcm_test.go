@@ -2,8 +2,10 @@ package clienttest
 
 import (
 	"context"
+	"errors"
 	"testing"
 
+	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/client/pcm"
 	"github.com/sotto-edge/sotto/internal/lab/audiotest"
 	"github.com/sotto-edge/sotto/internal/lab/must"
@@ -25,5 +27,9 @@ func TestBotHearsAndSpeaksPCM(t *testing.T) {
 	}
 	if stop(); <-done == nil {
 		t.Error("the speech was not interrupted")
+	}
+	must.Succeed(t, speaker.Close())
+	if err := voice.Write(must.Context(t), make([]int16, pcm.SampleRate)); !errors.Is(err, client.ErrClosed) {
+		t.Errorf("speaking after Close: %v", err)
 	}
 }
