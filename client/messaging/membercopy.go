@@ -3,6 +3,7 @@ package messaging
 import (
 	"context"
 	"maps"
+	"net/http"
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/auth/membership"
@@ -16,8 +17,25 @@ type memberCopy struct {
 	changes        int // of the change log, that it includes
 }
 
-// fetchMembers returns the resource with all authorizations, and refreshes the change log. Of a list
-// that takes several requests, it fetches only the changes since the last call.
+// fetchRouted returns the appliance's whole list, in no order. It fetches only the parts that have
+// changed since the last call.
+func (m Members) fetchRouted(ctx context.Context) (routed wire.Members, err error) {
+	s := m.space
+	path := s.path() + "/members"
+	var known []wire.Member
+	if last := s.routed.Load(); last != nil {
+		known = *last
+		path += "?known=" + wire.FormatKnownMembers(known)
+	}
+	if err = s.client.api.call(ctx, http.MethodGet, path, nil, &routed); err == nil {
+		routed.AddKnown(known)
+		s.routed.Store(&routed.Members)
+	}
+	return routed, err
+}
+
+// fetchMembers returns the resource with all authorizations, and refreshes the change log. It fetches
+// only the changes since the last call.
 func (m Members) fetchMembers(ctx context.Context, routed []wire.Member) (kmswire.Resource, error) {
 	s := m.space
 	resource, updated, err := m.updateCopy(ctx, routed)
@@ -27,7 +45,7 @@ func (m Members) fetchMembers(ctx context.Context, routed []wire.Member) (kmswir
 	if err == nil {
 		err = s.changes.refresh(ctx, m.kms, s.resource)
 	}
-	if err == nil && len(resource.Authorizations) > memberBatch {
+	if err == nil {
 		s.members.Store(&memberCopy{slices.Clone(resource.Authorizations), s.changes.countChanges()})
 	}
 	return resource, err
@@ -40,7 +58,9 @@ func (m Members) updateCopy(ctx context.Context, routed []wire.Member) (resource
 	if known == nil {
 		return resource, false, nil
 	}
-	if err := s.changes.refresh(ctx, m.kms, s.resource); err != nil {
+	if err := s.changes.refresh(ctx, m.kms, s.resource); isForbidden(err) { // fetchResource explains a refusal
+		return resource, false, nil
+	} else if err != nil {
 		return resource, false, err
 	}
 	changed := s.changes.collectChanged(known.changes)
@@ -57,7 +77,7 @@ func (m Members) updateCopy(ctx context.Context, routed []wire.Member) (resource
 		if err := retry(ctx, func() (err error) {
 			resource, _, err = m.kms.QueryMembers(ctx, "", uri, query)
 			return err
-		}); isUnsupported(err) || isForbidden(err) { // fetchResource explains a refusal
+		}); isUnsupported(err) || isForbidden(err) {
 			return resource, false, nil
 		} else if err != nil {
 			return resource, false, err

@@ -47,12 +47,12 @@ func findAuthorization(resource kmswire.Resource, account string) (kmswire.Autho
 }
 
 // List returns the members according to the KMS, in the order in which they were added.
-// Later calls fetch only the changes from the KMS, but all read positions. In a space of thousands,
-// prefer ListPage or Find.
+// Later calls on the same Space fetch only the changes. In a space of thousands, the first call is
+// slow, so prefer ListPage or Find.
 func (m Members) List(ctx context.Context) ([]Member, error) {
 	// Reading the appliance's list first ensures that the KMS's is at least as new.
-	var routed wire.Members
-	if err := m.space.client.api.call(ctx, http.MethodGet, m.space.path()+"/members", nil, &routed); err != nil {
+	routed, err := m.fetchRouted(ctx)
+	if err != nil {
 		return nil, err
 	}
 	isLocal := func(account string) bool { return wire.DomainOf(account) == m.space.domain }

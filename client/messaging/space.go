@@ -96,6 +96,7 @@ type Space struct {
 	domain             string // of the KMS that holds the keys
 	changes            *changeLog
 	members            atomic.Pointer[memberCopy]
+	routed             atomic.Pointer[[]wire.Member] // the appliance's last list, which is not modified
 
 	mu      sync.Mutex
 	current sendingKey

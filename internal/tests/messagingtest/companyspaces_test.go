@@ -169,44 +169,58 @@ func TestSpaceOf2000Members(t *testing.T) {
 	}
 }
 
-func TestListOfALargeSpaceFetchesOnlyChangesFromTheKMS(t *testing.T) {
+func TestListFetchesOnlyChanges(t *testing.T) {
 	suite.Require(t, suite.Integration)
 	t.Parallel()
 	l := messaginglab.Start(t, "")
-	staff := importStaff(t, l, 1350)
-	space := must.Get(l.Admin.CreateGroup(must.Context(t), messaging.Group{Members: staff[:1100]}))(t)
+	bob, staff := must.Get(l.SignUp(must.Context(t), "Bob"))(t), importStaff(t, l, 1350)
 	device, received := signInMetered(t, l, "Admin")
-	members := reopenSpace(t, device, space).Members()
-	list := func() int64 {
-		t.Helper()
-		received.Store(0)
-		got := must.Get(members.List(must.Context(t)))(t)
-		cost, want := received.Load(), must.Get(reopenSpace(t, l.Admin, space).Members().List(must.Context(t)))(t)
-		if !slices.Equal(got, want) {
-			t.Errorf("the updated list of %d members differs from a new one of %d", len(got), len(want))
+	for _, size := range []int{100, 1100} {
+		space := must.Get(l.Admin.CreateGroup(must.Context(t), messaging.Group{Members: append(staff[:size:size], bob.Account())}))(t)
+		members, ctx := reopenSpace(t, device, space).Members(), must.Context(t)
+		var last []messaging.Member
+		list := func() int64 {
+			t.Helper()
+			received.Store(0)
+			last = must.Get(members.List(must.Context(t)))(t)
+			cost, want := received.Load(), must.Get(reopenSpace(t, l.Admin, space).Members().List(must.Context(t)))(t)
+			if !slices.Equal(last, want) {
+				t.Errorf("the updated list of %d members differs from a new one of %d", len(last), len(want))
+			}
+			return cost
 		}
-		return cost
-	}
-	whole, ctx := list(), must.Context(t)
-	for _, change := range []func() error{
-		func() error { return space.Members().Add(ctx, staff[1100]) },
-		func() error { return space.Members().Promote(ctx, staff[7]) },
-		func() error { return space.Members().Remove(ctx, staff[8]) },
-		func() error {
-			return errors.Join(space.Members().Remove(ctx, staff[9]), space.Members().Add(ctx, staff[9]))
-		},
-		func() error { return space.Members().Add(ctx, staff[1101:]...) },
-	} {
-		must.Succeed(t, change())
-		cost := list()
-		if t.Logf("%d bytes, and %d for the whole list", cost, whole); cost > whole/2 {
-			t.Error("the change was not fetched alone")
+		m := send(t, space, "news")
+		whole := list()
+		for _, c := range []struct {
+			name     string
+			maxBytes int64
+			change   func() error
+		}{
+			{"nothing", 4000, func() error { return nil }},
+			{"read position", 6000, func() error { return reopenSpace(t, bob, space).MarkRead(ctx, m.Sequence) }},
+			{"addition", 10000, func() error { return space.Members().Add(ctx, staff[size]) }},
+			{"promotion", 10000, func() error { return space.Members().Promote(ctx, staff[7]) }},
+			{"removal", 10000, func() error { return space.Members().Remove(ctx, staff[8]) }},
+			{"return", 10000, func() error {
+				return errors.Join(space.Members().Remove(ctx, staff[9]), space.Members().Add(ctx, staff[9]))
+			}},
+			{"many additions", whole / 2, func() error { return space.Members().Add(ctx, staff[size+1:][:size/5]...) }},
+		} {
+			before := last
+			must.Succeed(t, c.change())
+			cost := list()
+			if t.Logf("%d members, %s: %d bytes, and %d for the whole list", size, c.name, cost, whole); cost > c.maxBytes {
+				t.Errorf("%s: the change was not fetched alone", c.name)
+			}
+			if slices.Equal(last, before) != (c.name == "nothing") {
+				t.Errorf("%s: the list does not show it", c.name)
+			}
 		}
-	}
 
-	// Only the digest reveals a promotion that the appliance has missed.
-	must.Get(l.Admin.KMS().Authorize(must.Context(t), summarizeResource(t, l.Admin, space).URI, kmswire.Moderator, staff[10]))(t)
-	list()
+		// Only the digest reveals a promotion that the appliance has missed.
+		must.Get(l.Admin.KMS().Authorize(must.Context(t), summarizeResource(t, l.Admin, space).URI, kmswire.Moderator, staff[10]))(t)
+		list()
+	}
 }
 
 func TestAdministratorDeletesASpace(t *testing.T) {

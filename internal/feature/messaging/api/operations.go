@@ -107,12 +107,18 @@ func (s *Server) registerSpaces() {
 			Summary bool  `query:"summary" doc:"Omit the members."`
 			Read    int64 `query:"read" minimum:"0" doc:"With summary: count the readers of this sequence number."`
 			Digest  bool  `query:"digest" doc:"With summary: compute the digest also above 1000 members."`
+
+			Known string `query:"known" doc:"Omits the members that you have: the 8-byte digests of 1 to 256 parts of your list, in base64url without padding. A member's part is the first 2 bytes, big-endian, of the SHA-256 of its account, modulo the number of parts. A digest is the XOR of the first 8 bytes of the SHA-256 of each member's 'ACCOUNT ROLE READ'."`
 		},
 		) (*Body[wire.Members], error) {
 			if in.Summary {
 				return Reply(service.Members.Summarize(ctx, actor, in.Space, in.Read, in.Digest))
 			}
-			return Reply(service.Members.List(ctx, actor, in.Space))
+			list, err := service.Members.List(ctx, actor, in.Space)
+			if err == nil && in.Known != "" {
+				err = list.OmitKnown(in.Known)
+			}
+			return Reply(list, err)
 		})
 	Register(s, Operation("list-member-times", http.MethodGet, "/spaces/{space}/members/times", "List when accounts last joined or left"),
 		func(ctx context.Context, actor string, in *InSpace) (*Body[wire.MemberTimes], error) {

@@ -133,6 +133,8 @@ type Members struct {
 	Readers int    `json:"readers,omitempty" doc:"Number of other members who have read up to the requested sequence number."`
 	Digest  string `json:"digest,omitempty" doc:"With summary, up to 1000 members or on request: identifies the members and their roles, like the KMS's memberDigest."`
 	ReadSum int64  `json:"readSum,omitempty" doc:"With digest: the sum of the members' read positions."`
+
+	Parts []int `json:"parts,omitzero" required:"false" nullable:"false" doc:"With known: the parts that differ, from 0. Replace them with members. If absent, the list is whole."`
 }
 
 // MemberTimes says when accounts last joined or left a space.
