@@ -94,9 +94,9 @@ func (v recordingDownload) Run(c *ctl.Client) error {
 		case r.Video.State == "ready":
 			format, extension = admin.RecordingVideo, ".mp4"
 		case v.File != "":
-			return fmt.Errorf("ctl: there is no video to download: %s; --tracks downloads the tracks", reason)
+			return fmt.Errorf("ctl: there is no video to download: %s; --tracks downloads the archive", reason)
 		default:
-			fmt.Fprintf(c.Stderr, "There is no video to download: %s. Downloading the tracks.\n", reason)
+			fmt.Fprintf(c.Stderr, "There is no video to download: %s. Downloading the archive.\n", reason)
 		}
 	}
 	if r.Encrypted && format == admin.RecordingVideo {

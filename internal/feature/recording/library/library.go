@@ -300,8 +300,10 @@ func (c chain) describe() admin.StoredRecording {
 		}
 		r.Bytes, r.Lost, r.Parts = r.Bytes+p.Bytes, r.Lost+p.Lost, append(r.Parts, part)
 	}
-	if r.TracksDeleted = c.lacksTracks(); r.TracksDeleted {
-		r.Bytes = video.Bytes + first.encryptedVideo.bytes
+	if r.TracksDeleted = c.lacksTracks(); r.TracksDeleted && r.Encrypted {
+		r.Bytes = first.encryptedVideo.bytes
+	} else if r.TracksDeleted {
+		r.Bytes = video.Bytes
 	}
 	return r
 }

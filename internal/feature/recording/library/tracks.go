@@ -50,7 +50,12 @@ func FindRemainingVideos(parts []string) (plain string, encrypted []string, ok b
 	if !slices.ContainsFunc(parts, func(dir string) bool { return !HasTracks(dir) }) {
 		return "", nil, false
 	}
-	if last, name := parts[len(parts)-1], formatVideoName(len(parts)); hasFile(last, name) {
+	isEncrypted := func(dir string) bool {
+		p, _ := readPart(dir) // FindParts has read it
+		return p.Encrypted
+	}
+	// The MP4 file of a partly encrypted recording lacks the encrypted tracks.
+	if last, name := parts[len(parts)-1], formatVideoName(len(parts)); hasFile(last, name) && !slices.ContainsFunc(parts, isEncrypted) {
 		return filepath.Join(last, name), nil, true
 	}
 	root := filepath.Dir(parts[0])

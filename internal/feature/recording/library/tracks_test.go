@@ -53,6 +53,11 @@ func (n *testNode) expectTracks(number int, want bool) {
 	if r := must.Get(n.FindRecording(c.Context(), formatID(number)))(c); r.TracksDeleted == want || !want && r.Bytes != videoBytes {
 		c.Errorf("listed with %d bytes and tracksDeleted %t; the archive's video has %d bytes", r.Bytes, r.TracksDeleted, videoBytes)
 	}
+	for _, r := range must.Get(n.ListRecordings(c.Context(), nil))(c) {
+		if r.ID == formatID(number) && r.TracksDeleted == want {
+			c.Errorf("the administrator's list has tracksDeleted %t", r.TracksDeleted)
+		}
+	}
 }
 
 func TestTracksGoOnlyIfTheVideoServesEveryone(t *testing.T) {
@@ -84,6 +89,36 @@ func TestTracksGoOnlyIfTheVideoServesEveryone(t *testing.T) {
 			a.addFiles(number, "1-audio.ogg", formatVideoName(1))
 			a.work()
 			b.expectTracks(number, age < time.Hour)
+		}
+	})
+}
+
+func TestOwnerSeesThatTheTracksWereDeleted(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		_, a, b := newTestCluster(t, e, nil)
+		a.record(1, 2*time.Hour, record.Manifest{By: "p_ben"})
+		a.addFiles(1, "1-audio.ogg", formatVideoName(1))
+		a.work()
+		isLabeled := func() bool {
+			return bytes.Contains(b.send(http.MethodPost, hostPath, "ben", `{"owned":true}`, http.StatusOK), []byte(`"tracksDeleted":true`))
+		}
+		before := isLabeled()
+		if b.expectTracks(1, false); before || !isLabeled() {
+			t.Errorf("tracksDeleted is %t with the tracks, and %t without them", before, isLabeled())
+		}
+	})
+}
+
+// A host can have an MP4 file made of the unencrypted tracks of a recording that also has encrypted ones.
+func TestEncryptedVideoAloneReplacesTheTracks(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		_, a, b := newTestCluster(t, e, nil)
+		a.recordEntry(2*time.Hour, record.Manifest{Encrypted: true})
+		a.addFiles(1, "1-video.rtp", FileKeyEscrow, formatVideoName(1))
+		a.work()
+		b.expectTracks(1, false)
+		if plain, encrypted, _ := FindRemainingVideos([]string{a.storage.locate(formatID(1))}); plain != "" || len(encrypted) != 1 {
+			t.Errorf("an export would use %q and %q", plain, encrypted)
 		}
 	})
 }
