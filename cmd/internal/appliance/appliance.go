@@ -125,7 +125,6 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	if err != nil {
 		return errors.Join(err, a.stop())
 	}
-	a.dropCapabilities()
 	if a.upgrader != nil {
 		a.upgrader.Enable()
 	}

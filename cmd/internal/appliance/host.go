@@ -100,8 +100,6 @@ func (h *Host) WriteWhenPossible(write func() error) error {
 // IsSuccessor reports whether this process is the new one of an in-place upgrade.
 func (h *Host) IsSuccessor() bool { return h.Options.Process.Predecessor() != nil }
 
-func (h *Host) startExclusive() { close(h.release) }
-
 // checkReady returns the reason why a load balancer should skip this node.
 func (h *Host) checkReady() error {
 	if h.stopping.Load() {

@@ -8,6 +8,8 @@ import (
 	"os/user"
 	"strconv"
 	"syscall"
+
+	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
 // ownerOf returns the user ID of a file's owner, or -1 if the system does not report it.
@@ -37,8 +39,18 @@ func AsOwner(dir string, work func() error) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := mount.AwaitThreads(mount.LongWait); err != nil {
+		return fmt.Errorf("cannot switch to the owner of %s: %w", dir, err)
+	}
 	group := os.Getegid()
 	defer func() {
+		if blocked := mount.AwaitThreads(mount.LongWait); blocked != nil {
+			err = errors.Join(err, fmt.Errorf("cannot switch back to root: %w", blocked))
+			return
+		}
+		if err != nil && !isTempDirWritable() {
+			err = fmt.Errorf("%w; user %d cannot write to %s, so unset TMPDIR or name another directory", err, s.Uid, os.TempDir())
+		}
 		err = errors.Join(err, syscall.Seteuid(0), syscall.Setegid(group), syscall.Setgroups(groups))
 	}()
 	for _, step := range []func() error{
@@ -51,6 +63,14 @@ func AsOwner(dir string, work func() error) (err error) {
 		}
 	}
 	return work()
+}
+
+func isTempDirWritable() bool {
+	dir, err := os.MkdirTemp("", "sotto-")
+	if err == nil {
+		_ = os.Remove(dir) // it is empty
+	}
+	return !errors.Is(err, fs.ErrPermission)
 }
 
 // findPrimaryGroup returns the group of a directory's owner. The directory's own group may be the

@@ -10,6 +10,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sotto-edge/sotto/internal/system/mount"
 )
 
 // state is the capabilities of a thread. The kernel keeps the ambient set within the last two.
@@ -32,6 +34,9 @@ func ReadPermitted() Set { return readState().permitted }
 
 // writeState changes every thread. Later threads inherit from these.
 func writeState(s state) error {
+	if err := mount.AwaitThreads(mount.ShortWait); err != nil {
+		return err
+	}
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
 	data := [2]unix.CapUserData{
 		{Effective: uint32(s.effective), Permitted: uint32(s.permitted), Inheritable: uint32(s.inheritable)},

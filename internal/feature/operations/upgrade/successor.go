@@ -133,8 +133,8 @@ func (s *succession) Perform(ctx context.Context, step process.Step) (warnings [
 			s.cfg.Cluster.Start()
 		}
 	case process.Finish:
-		s.cfg.StartExclusive()
 		s.cfg.Media.TakeSteering(ctx)
+		s.cfg.StartExclusive() // which also gives up the capabilities to load eBPF programs
 	default:
 		err = fmt.Errorf("unknown upgrade step %q", step)
 	}
