@@ -85,6 +85,7 @@ func (c restoreCommand) Run(env environment) error {
 		if _, err := os.Stat(systemd.ConfigFile); err == nil && c.location == (location{}) {
 			c.Config = systemd.ConfigFile // the package's placeholder
 		}
+		r.DataDir = c.Data
 		r.ConfigFile, r.Load = c.Config, func() (backups.Node, error) {
 			env.Environ = systemd.AddEnvironment(c.Config, os.Environ())
 			return loadNode(c.location, env)

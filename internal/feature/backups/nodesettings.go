@@ -5,9 +5,11 @@ import (
 	"io"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/provision"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
@@ -75,6 +77,28 @@ func (c *configuration) adaptToMachine(m machineSettings, out io.Writer) error {
 		fmt.Fprintf(out, "warning: %q is not an address of this machine; correct it, or Sotto cannot listen there\n", setting)
 	}
 	return nil
+}
+
+// replaceDataDir makes a configuration that names a data directory name the one of the restore, if there is one.
+func (c *configuration) replaceDataDir(dir string) {
+	const key = "server.data_dir"
+	saved, err := tomledit.Parse(c.Document.Content)
+	if dir == "" || err != nil || saved.Get(key) == nil {
+		return
+	}
+	if dir, err = filepath.Abs(dir); err == nil && saved.Get(key) != dir && saved.Set(key, dir) == nil {
+		c.Document.Content = saved.Bytes()
+	}
+}
+
+// namesDataDir reports whether a server would use a directory without being given it on the command line.
+func namesDataDir(configFile, dir string) bool {
+	report, err := config.Read(configFile, os.Environ())
+	if err != nil {
+		return false
+	}
+	configured, _ := config.ResolveDataDir(report.Config.Server.DataDir, os.Getenv, os.Geteuid()) // empty after an error
+	return configured == dir
 }
 
 // splitNodeVariables separates the lines of an environment file that describe one node from the others.

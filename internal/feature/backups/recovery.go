@@ -33,6 +33,7 @@ const startTimeout = 90 * time.Second
 type RecoverConfig struct {
 	RestoreConfig
 	ConfigFile string               // where the configuration belongs
+	DataDir    string               // replaces the one of the configuration; may be empty
 	Load       func() (Node, error) // reads the configuration that is in place
 	Default    Node                 // a node with the default configuration
 	NoStart    bool
@@ -139,6 +140,9 @@ func (c RecoverConfig) restoreNode(ctx context.Context, managed bool, out io.Wri
 	if err := Restore(ctx, c.RestoreConfig, node.ListTargets(), out); err != nil {
 		return err
 	}
+	if c.DataDir != "" && !namesDataDir(c.ConfigFile, node.Core.Dir) {
+		fmt.Fprintf(out, "warning: the configuration does not name %s: set server.data_dir, or always start Sotto with --data\n", node.Core.Dir)
+	}
 	if isNew && node.Config.Server.DataDir != "" && datamarker.IsOnRootFileSystem(node.Core.Dir) {
 		fmt.Fprintf(out, "warning: %s was created on the root file system. If it belongs on another disk, "+
 			"stop Sotto, delete the restored data, mount the disk and repeat the command\n", node.Core.Dir)
@@ -191,6 +195,7 @@ func (c RecoverConfig) installConfiguration(ctx context.Context, out io.Writer) 
 			return nil, err
 		}
 	}
+	saved.replaceDataDir(c.DataDir)
 	return saved.Omitted, saved.install(file, c.Force, out)
 }
 

@@ -48,6 +48,10 @@ func TestSetupWithoutSystemd(t *testing.T) {
 	}
 	lab.StartProcess(t, nil, lab.Command(t, "serve", config))
 	must.Get(lab.RunCombined(t, "restore", config, "--verify", "--kit", lab.WriteFile(t, "kit", kit)))(t)
+	moved := must.Get(lab.RunCombined(t, "restore", "--config", dir+"/moved/sotto.toml", "--data", dir+"/moved/data", "--kit", lab.WriteFile(t, "kit", kit)))(t)
+	if text := string(must.Get(os.ReadFile(dir + "/moved/sotto.toml"))(t)); !strings.Contains(text, dir+"/moved/data") || strings.Contains(moved, "does not name") {
+		t.Errorf("a restore into another directory leaves this configuration:\n%s\n%s", text, moved)
+	}
 
 	invitation := must.Get(url.ParseQuery(link[1]))(t)
 	root := sha256.Sum256(must.Get(certfile.Load(datadir.Identity(dir+"/data") + "/certificate.pem"))(t)[0])
