@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"compress/gzip"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -25,6 +26,9 @@ import (
 // auditDir is the directory beside a service's scheduled backups with the copies of its audit archives.
 const auditDir = "audit-archives"
 
+// digestSuffix names the file with the SHA-256 of a copy, in hex.
+const digestSuffix = ".sha256"
+
 // auditCopyName matches FILE.HASH.age. The hash covers the recipients and the size, so a file is copied
 // again when one of them changes.
 var auditCopyName = lazyregexp.New(`^([^/.][^/]*\.jsonl\.gz)\.[0-9a-f]{16}\.age$`)
@@ -33,6 +37,7 @@ var auditCopyName = lazyregexp.New(`^([^/.][^/]*\.jsonl\.gz)\.[0-9a-f]{16}\.age$
 type auditCopier struct {
 	target     Target
 	recipients []age.Recipient
+	where      string
 	every      time.Duration
 	log        *slog.Logger
 
@@ -46,14 +51,15 @@ func newAuditCopier(target Target, cfg regular.Config) *auditCopier {
 	if target.archives == nil {
 		return nil
 	}
-	return &auditCopier{target: target, recipients: cfg.Keys, every: cfg.Every, log: cfg.Log.With("to", cfg.Where)}
+	return &auditCopier{target: target, recipients: cfg.Keys, where: cfg.Where, every: cfg.Every, log: cfg.Log.With("to", cfg.Where)}
 }
 
 func (c *auditCopier) locateOriginals() string {
 	return filepath.Join(c.target.Dir, c.target.archives.Dir)
 }
 
-// copyMissing reads only the archives that have no copy, or one that is too short.
+// copyMissing copies the archives that have no copy, or one that is too short. A scheduled run also reads a
+// share of the other copies, and replaces the damaged ones.
 func (c *auditCopier) copyMissing(ctx context.Context, open func(dir string) (destination.Place, error)) error {
 	entries, err := os.ReadDir(c.locateOriginals())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -69,17 +75,86 @@ func (c *auditCopier) copyMissing(ctx context.Context, open func(dir string) (de
 	defer cancel()
 	m := newMirror(to, datadir.BackupState(c.target.Dir), nil)
 	sizes, err := m.listCopies(ctx)
+	var present []File
 	for _, entry := range entries {
 		info, moved := entry.Info()
 		if err != nil || moved != nil || !info.Mode().IsRegular() {
 			continue
 		}
-		if name := c.formatName(info); auditCopyName().MatchString(name) && sizes[name] <= info.Size() {
-			err = m.upload(ctx, name, func(w io.Writer) error { return c.encrypt(w, info.Name()) })
+		switch name := c.formatName(info); {
+		case !auditCopyName().MatchString(name):
+		case sizes[name] <= info.Size():
+			err = c.writeCopy(ctx, m, name)
+		default:
+			present = append(present, File{Name: name, Size: sizes[name]})
 		}
+	}
+	if err == nil && c.every > 0 && len(present) > 0 {
+		err = c.replaceDamaged(ctx, m, present)
 	}
 	if err != nil {
 		return fmt.Errorf("copy the audit archives: %w", err)
+	}
+	return nil
+}
+
+// writeCopy stores the digest beside the copy, where it holds for every node and every rotated disk.
+func (c *auditCopier) writeCopy(ctx context.Context, m *mirror, name string) error {
+	ciphertext := newDigester()
+	err := m.upload(ctx, name, func(w io.Writer) error {
+		return c.encrypt(io.MultiWriter(w, ciphertext), auditCopyName().FindStringSubmatch(name)[1])
+	})
+	if err != nil {
+		return err
+	}
+	return m.put(ctx, name+digestSuffix, []byte(ciphertext.describe(name).SHA256))
+}
+
+func (c *auditCopier) replaceDamaged(ctx context.Context, m *mirror, copies []File) (err error) {
+	m.schedule(c.where, c.every, c.log)
+	m.visitShare(copies, func() bool { return ctx.Err() != nil }, func(f File) {
+		defect := checkAuditCopy(ctx, m.place, f)
+		if defect == nil || isInterruption(defect) {
+			return
+		}
+		failure := c.checkOriginal(auditCopyName().FindStringSubmatch(f.Name)[1])
+		if failure == nil {
+			failure = c.writeCopy(ctx, m, f.Name)
+		}
+		if err = errors.Join(err, failure); failure == nil {
+			c.log.Warn("replaced a damaged copy in the backup", "file", f.Name, "err", defect)
+		}
+	})
+	return errors.Join(err, m.saveState())
+}
+
+func checkAuditCopy(ctx context.Context, dir destination.Place, f File) error {
+	file, err := dir.Get(ctx, f.Name+digestSuffix)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	digest := make([]byte, 2*sha256.Size)
+	if _, err := io.ReadFull(file, digest); err != nil {
+		return err
+	}
+	f.SHA256 = string(digest)
+	return f.checkContent(ctx, dir, f.Name)
+}
+
+// checkOriginal keeps a damaged archive from replacing a copy of which only the digest is damaged.
+func (c *auditCopier) checkOriginal(name string) error {
+	file, err := os.Open(filepath.Join(c.locateOriginals(), name))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	content, err := gzip.NewReader(file)
+	if err == nil {
+		_, err = io.Copy(io.Discard, content)
+	}
+	if err != nil {
+		return fmt.Errorf("%s is damaged, and its copy may be: %w", file.Name(), err)
 	}
 	return nil
 }

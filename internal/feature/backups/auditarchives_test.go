@@ -1,6 +1,8 @@
 package backups
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
 	"errors"
 	"io"
@@ -89,6 +91,38 @@ func TestAuditArchivesAreCopiedOnceAndRestored(t *testing.T) {
 	})
 }
 
+func TestDamagedCopyOfAnAuditArchiveIsReplacedFromAnIntactOriginal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHistory(t, 0)
+		m := h.machines[0]
+		original := m.expectAuditArchive()
+		var archive bytes.Buffer
+		must.Succeed(t, gzip.NewWriter(&archive).Close(), os.MkdirAll(filepath.Dir(original), 0o700), os.WriteFile(original, archive.Bytes(), 0o600))
+		backUp := func() {
+			<-time.After(time.Hour)
+			_, _, _ = m.writeSet(fault{})
+		}
+		damage := func(file string) {
+			content := must.Get(os.ReadFile(file))(t)
+			content[len(content)-5]++
+			must.Succeed(t, os.WriteFile(file, content, 0o600))
+		}
+		backUp()
+		copied := must.Get(filepath.Glob(filepath.Join(h.to, kmsName, auditDir, "*.age")))(t)[0]
+		for _, files := range [][]string{{copied}, {copied + digestSuffix}, {copied + digestSuffix, original}} {
+			for _, file := range files {
+				damage(file)
+			}
+			backUp()
+			plain, err := age.Decrypt(bytes.NewReader(must.Get(os.ReadFile(copied))(t)), h.key)
+			must.Succeed(t, err)
+			if content, err := io.ReadAll(plain); err != nil || !bytes.Equal(content, archive.Bytes()) {
+				t.Errorf("after damage to %q, the copy has %x: %v", files, content, err)
+			}
+		}
+	})
+}
+
 func TestNodeWithoutTheLeaseCopiesItsAuditArchives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHistory(t, 0)
@@ -110,7 +144,7 @@ func TestNodeWithoutTheLeaseCopiesItsAuditArchives(t *testing.T) {
 			<-time.After(40 * time.Minute)
 		}
 		copies := must.Get(os.ReadDir(filepath.Join(h.to, kmsName, auditDir)))(t)
-		if len(copies) != 1 || !slices.Equal(requests, []string{"GET", "PUT", "GET"}) {
+		if len(copies) != 2 || !slices.Equal(requests, []string{"GET", "PUT", "PUT", "GET", "GET", "GET"}) {
 			t.Fatalf("copies %v after the requests %q", copies, requests)
 		}
 		to := must.Get(new(follower).openThrough(c)(kmsName + "/" + auditDir))(t)

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"net/http"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
@@ -82,6 +83,7 @@ func (d *writer) serveFiles(w http.ResponseWriter, r *http.Request, service stri
 	if own := service + "/" + nodePrefix + d.node; dir != service && dir != own && dir != own+"/database" && dir != service+"/"+auditDir {
 		return fmt.Errorf("%q is not a directory of %s", dir, service)
 	}
+	isAuditFile := dir == service+"/"+auditDir && auditCopyName().MatchString(strings.TrimSuffix(name, digestSuffix))
 	files, err := d.open(dir)
 	switch parsed, _ := backup.ParseName(name); {
 	case err != nil:
@@ -92,9 +94,7 @@ func (d *writer) serveFiles(w http.ResponseWriter, r *http.Request, service stri
 			return err
 		}
 		return json.NewEncoder(w).Encode(sizes)
-	case dir == service+"/"+auditDir && r.Method == http.MethodPut && auditCopyName().MatchString(name):
-		return putStream(ctx, files, d.stateDir, name, r.Body)
-	case parsed.Of != service || parsed.String() != name:
+	case (parsed.Of != service || parsed.String() != name) && (!isAuditFile || r.Method == http.MethodDelete):
 		return fmt.Errorf("%q is not a backup of %s", name, service)
 	case r.Method == http.MethodPut:
 		return putStream(ctx, files, d.stateDir, name, r.Body)
