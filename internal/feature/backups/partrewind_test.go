@@ -63,6 +63,28 @@ func TestDataDirectoryReturnsBesideItsDatabase(t *testing.T) {
 	})
 }
 
+func TestRewindWithoutLostRecordingsIsNoLoss(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, image := newHistory(t, 0), t.TempDir()
+		m := h.machines[0]
+		state := datadir.RecordingBackupState(m.node.Core.Dir)
+		backUp := func() {
+			<-time.After(time.Hour)
+			_, _, err := m.writeSet(fault{})
+			must.Succeed(t, err)
+		}
+		must.Succeed(t, os.CopyFS(image, os.DirFS(state)))
+		backUp()
+		must.Succeed(t, os.RemoveAll(state), os.CopyFS(state, os.DirFS(image)))
+		backUp()
+		var out strings.Builder
+		must.Succeed(t, Restore(t.Context(), RestoreConfig{Secret: Secret{KeyFile: h.keyFile}, From: h.to}, h.newMachine().node.ListTargets(), &out))
+		if len(m.node.describeRecordings().listRewinds()) != 1 || strings.Contains(out.String(), "recordings went back") {
+			t.Errorf("after the rewinds %v:\n%s", m.node.describeRecordings().listRewinds(), &out)
+		}
+	})
+}
+
 func TestRewoundServiceIsRepairedOnce(t *testing.T) {
 	dir, repairs, now := t.TempDir(), 0, time.Now()
 	kms := Target{Name: kmsName, Dir: dir, Store: store.Config{Database: dir + "/kms.db", Domains: []*store.Domain{sharedstate.Domain}}}

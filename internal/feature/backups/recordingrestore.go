@@ -106,6 +106,10 @@ func (r *restorer) restoreArchives(ctx context.Context, target Target, c *catalo
 	}
 	r.reportListTime(target, c, list)
 	for last := range c.findLost(inv.Rewinds) {
+		isLost := func(archive string) bool { return !slices.Contains(inv.Archives, archive) }
+		if earlier, err := r.readRecordingList(ctx, target, c, last); err == nil && !slices.ContainsFunc(earlier.Archives, isLost) {
+			continue
+		}
 		fmt.Fprintf(r.out, "warning: the directory of recordings went back in time, and lost some that %s/%s lists. "+
 			"To add them, repeat the command with `--files-only --at %s`\n", c.dir, last, formatTime(last.Made))
 	}

@@ -150,7 +150,9 @@ func (j *restoreJob) stage(ctx context.Context, identities []age.Identity) (err 
 			}
 		}
 		if j.sealKey != nil {
-			if err := checkSealKey(ctx, j.staged, j.target.Store.Domains, j.sealKey, cmp.Or(dir, os.TempDir())); err != nil {
+			if err := checkSealKey(ctx, j.staged, j.target.Store.Domains, j.sealKey, cmp.Or(dir, os.TempDir())); errors.Is(err, errNoTemporaryCopy) {
+				return fmt.Errorf("restore: %s: %w", j.name, err)
+			} else if err != nil {
 				return fmt.Errorf("restore: %s does not unseal %s: %w", j.cfg.describeSealKey(), j.name, err)
 			}
 		}

@@ -43,6 +43,9 @@ func readSealKey(name string) ([]byte, error) {
 	return append(bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))), '\n'), err
 }
 
+// errNoTemporaryCopy is a failure of checkSealKey that says nothing about the key.
+var errNoTemporaryCopy = errors.New("cannot make a temporary copy")
+
 // checkSealKey unseals a temporary copy of a KMS backup, which it makes in dir.
 func checkSealKey(ctx context.Context, staged *backup.Opened, domains []*store.Domain, key []byte, dir string) (err error) {
 	wrapper, err := seal.ParseKeyFile(key)
@@ -51,16 +54,16 @@ func checkSealKey(ctx context.Context, staged *backup.Opened, domains []*store.D
 	}
 	defer func() { err = errors.Join(err, wrapper.Close()) }()
 	if dir, err = os.MkdirTemp(dir, ".sotto-seal-check-"); err != nil {
-		return err
+		return fmt.Errorf("%w: %w", errNoTemporaryCopy, err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	cfg := store.Config{Database: filepath.Join(dir, "kms.db"), Domains: domains}
 	if err := staged.Load(ctx, cfg); err != nil {
-		return err
+		return fmt.Errorf("%w: %w", errNoTemporaryCopy, err)
 	}
 	db, err := store.Open(ctx, cfg)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", errNoTemporaryCopy, err)
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	barrier := seal.New(time.Now)

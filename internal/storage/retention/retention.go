@@ -79,7 +79,7 @@ func (c *Clock) Advance(stored State, now time.Time) State {
 	switch was, is := !c.own.Jump.IsZero(), !next.Jump.IsZero(); {
 	case is && !was:
 		c.log.Warn("the system clock is far ahead of the last run; deletion of expired data is delayed",
-			"last_run", next.Time.UTC().Format(time.RFC3339), "delay", (Probation - next.Elapsed).Round(time.Minute),
+			"last_run", next.Time.UTC().Format(time.RFC3339), "delay", (Probation - next.Elapsed).Round(time.Minute).String(),
 			"remedy", "correct the clock if it is wrong; after a long shutdown or a restore, do nothing")
 	case was && !is:
 		c.log.Info("expired data is deleted by the system clock again")
