@@ -109,7 +109,7 @@ func Publish(dir string, sizes Sizes) error {
 	if err != nil {
 		return err
 	}
-	return atomicfile.Put(filepath.Join(dir, FileName), text, 0o644)
+	return atomicfile.Put(filepath.Join(dir, FileName), text, 0o600)
 }
 
 // ReadPublished returns the report in a directory, or nil.
