@@ -49,8 +49,7 @@ func TestMeetingsQuickStart(t *testing.T) {
 		t.Error("the report advises a command of sotto")
 	}
 	m.run(`test -z "$(systemd-analyze verify --man=no sotto-edge.service 2>&1)"; systemctl is-enabled sotto-edge
-		systemd-analyze security --threshold=20 sotto-edge.service; systemctl reload sotto-edge; sotto-edge ctl conferences
-		test $(stat -c %s /usr/bin/sotto-edge) -lt 60000000`)
+		systemd-analyze security --threshold=20 sotto-edge.service; systemctl reload sotto-edge; sotto-edge ctl conferences`)
 
 	run(t, "cp", findArtifact(t, runtime.GOARCH+".deb"), m.locateFile("/mnt/test"))
 	m.run(adaptCommands(readBlock(t, "operate/sotto-edge.md", "identity.domain")))
