@@ -101,7 +101,7 @@ func TestCopyOfDataDirectories(t *testing.T) {
 	expectEverything()
 	for _, recovery := range []string{
 		"tar -C / -xf /mnt/test/converted.tar; sotto setup seal-key protect --kit /mnt/test/kit; systemctl start sotto",
-		"tar -C / -xf /mnt/test/converted.tar; sotto restore --force --kit /mnt/test/kit",
+		"tar -C / -xf /mnt/test/converted.tar; sotto restore --force --kit /mnt/test/kit --line original", // each copy has begun a line
 		"sotto restore --kit /mnt/test/kit --from /mnt/test/manual",
 	} {
 		other.run(erase + recovery)
