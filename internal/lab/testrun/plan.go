@@ -108,7 +108,7 @@ func planAll(t *tree, selection string) (plan, error) {
 	}
 	selection, isWhole := strings.Join(suites, ","), selection == ""
 
-	var tools, race, unit, builders, endToEnd, shared, exclusive []job
+	var tools, race, unit, endToEnd, exclusive []job
 	if isWhole {
 		tools = []job{runMake("cross"), runMake("web")}
 		for _, dir := range slices.Concat(racePackages, moreRacePackages) {
@@ -130,17 +130,13 @@ func planAll(t *tree, selection string) (plan, error) {
 			fallthrough
 		case j.slots == alone:
 			exclusive = append(exclusive, j)
-		case u.isBrowserFile():
-			shared = append(shared, j)
-		case u.name == "internal/tests/compat" || u.name == "internal/tests/installtest": // compile whole releases
-			builders = append(builders, j)
-		case u.isEndToEnd():
+		case u.isBrowserFile() || u.isEndToEnd(): // in one stage, because the longest packages mostly wait
 			endToEnd = append(endToEnd, j)
 		default:
 			unit = append(unit, j)
 		}
 	}
-	return plan{setUpAll, {downloadModules}, unit, endToEnd, shared, exclusive, slices.Concat(builders, tools), race}, nil
+	return plan{setUpAll, {downloadModules}, unit, endToEnd, exclusive, slices.Concat(tools, race)}, nil
 }
 
 const chaosPackage = "internal/tests/chaostest"
@@ -206,7 +202,7 @@ func runMake(target string) job {
 }
 
 // longTimeout only ends a package that hangs.
-const longTimeout = "-timeout=2h"
+const longTimeout = "-timeout=3h"
 
 // testPackage runs the named tests of a package, or all of them.
 func testPackage(dir string, tests ...string) job {
