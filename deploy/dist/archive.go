@@ -44,6 +44,7 @@ func (r *release) readTracked(paths ...string) (entries []entry, err error) {
 // readManual returns the documents that the package and the tarball share.
 func (r *release) readManual(t target) ([]entry, error) {
 	entries, err := r.readTracked("README.md", "README.ja.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "docs", "deploy/monitoring", "deploy/haproxy", "deploy/helm", "deploy/compose")
+	r.redirectLinks(entries)
 	return append(entries, newFile("THIRD-PARTY-LICENSES", t.licenses)), err
 }
 

@@ -20,11 +20,11 @@ func (r *release) writeClient(system, arch string) error {
 	if program.content, err = os.ReadFile(path); err != nil {
 		return err
 	}
-	dependencies, err := r.listDependencies(path, true)
+	dependencies, err := r.listDependencies(clientProgram, path)
 	if err != nil {
 		return err
 	}
-	licenses, err := r.collectLicenses(dependencies, false)
+	sbom, err := r.encodeSBOM(target{program: clientProgram, arch: arch, binary: program.content}, system, dependencies)
 	if err != nil {
 		return err
 	}
@@ -32,9 +32,10 @@ func (r *release) writeClient(system, arch string) error {
 	if err != nil {
 		return err
 	}
+	r.redirectLinks(entries)
 	var archive bytes.Buffer
 	w := zip.NewWriter(&archive)
-	for _, e := range append(entries, program, newFile("THIRD-PARTY-LICENSES", licenses)) {
+	for _, e := range append(entries, program, newFile("THIRD-PARTY-LICENSES", formatNotices(dependencies)), newFile("sotto-client.cdx.json", sbom)) {
 		header := &zip.FileHeader{Name: e.path, Method: zip.Deflate, Modified: r.time}
 		header.SetMode(e.mode)
 		file, err := w.CreateHeader(header)

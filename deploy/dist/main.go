@@ -166,13 +166,11 @@ func (r *release) buildTarget(arch string, generated map[string][]byte) (t targe
 	if t.binary, err = os.ReadFile(path); err != nil {
 		return t, err
 	}
-	dependencies, err := r.listDependencies(path, true)
+	dependencies, err := r.listDependencies(t.program, path)
 	if err != nil {
 		return t, err
 	}
-	if t.licenses, err = r.collectLicenses(dependencies, true); err != nil {
-		return t, err
-	}
+	t.licenses = formatNotices(dependencies)
 	return t, errors.Join(r.writeSBOM(t, dependencies), r.writeApplianceDeb(t, generated), r.writeTarball(t, generated))
 }
 

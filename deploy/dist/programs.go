@@ -34,15 +34,11 @@ func (r *release) writeProgram(program, arch string) (t target, err error) {
 	if err != nil {
 		return t, err
 	}
-	dependencies, err := r.listDependencies(path, program == edgeProgram)
+	dependencies, err := r.listDependencies(program, path)
 	if err != nil {
 		return t, err
 	}
-	licenses, err := r.collectLicenses(dependencies, false)
-	if err != nil {
-		return t, err
-	}
-	t = target{program, arch, binary, licenses}
+	t = target{program, arch, binary, formatNotices(dependencies)}
 	manual, err := r.readManual(t)
 	if err != nil {
 		return t, err

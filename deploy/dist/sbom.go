@@ -8,36 +8,34 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	cdx "github.com/CycloneDX/cyclonedx-go"
+	"github.com/google/licensecheck"
 )
 
 // webNotices has a section for each npm package that the web build has bundled.
 const webNotices = "web/dist/third-party-licenses.txt"
 
-// dependency is a library in the binary.
+// generic is the ecosystem of a dependency that has no package of its own.
+const generic = "generic"
+
+// dependency is a library or data in the binary.
 type dependency struct {
-	ecosystem     string // the type of its package URL: golang or npm
+	ecosystem     string // the type of its package URL: golang, npm or generic
 	name, version string
-	license       string // SPDX expression, if the package declares one
-	notices       string // of an npm package
+	license       string // SPDX expression; empty: unknown
+	notices       string
+	credits       string // of data: the file with its notices
 }
 
-// listDependencies returns the Go modules that are linked into a binary, and the npm packages of the
-// web client if it embeds that.
-func (r *release) listDependencies(binary string, hasWebClient bool) ([]dependency, error) {
-	info, err := buildinfo.ReadFile(binary)
-	if err != nil {
-		return nil, err
-	}
-	all := []dependency{{"golang", "stdlib", strings.TrimPrefix(info.GoVersion, "go"), "BSD-3-Clause", ""}}
-	for _, module := range info.Deps {
-		all = append(all, dependency{ecosystem: "golang", name: module.Path, version: module.Version})
-	}
-	if !hasWebClient {
-		return all, nil
+// listDependencies returns the Go modules that are linked into a program, and what it embeds.
+func (r *release) listDependencies(program, binary string) ([]dependency, error) {
+	all, err := r.listModules(binary)
+	if err != nil || program == relayProgram {
+		return all, err
 	}
 	text, err := os.ReadFile(filepath.Join(r.root, webNotices))
 	if err != nil {
@@ -49,19 +47,42 @@ func (r *release) listDependencies(binary string, hasWebClient bool) ([]dependen
 		if len(fields) != 3 {
 			return nil, fmt.Errorf("%s: heading %q lacks a name, a version or a license", webNotices, heading)
 		}
-		all = append(all, dependency{"npm", fields[0], fields[1], fields[2], notices})
+		all = append(all, dependency{ecosystem: "npm", name: fields[0], version: fields[1], license: fields[2], notices: notices + "\n"})
+	}
+	libraries, err := r.listWebAssemblyLibraries()
+	if all = append(all, libraries...); err != nil || program != fullProgram {
+		return all, err
+	}
+	for _, data := range serviceData {
+		credits, err := os.ReadFile(filepath.Join(r.root, data.credits))
+		if err != nil {
+			return nil, err
+		}
+		data.notices = string(credits) + "\n"
+		all = append(all, data)
 	}
 	return all, nil
 }
 
-// writeSBOM writes a CycloneDX document.
 func (r *release) writeSBOM(t target, dependencies []dependency) error {
+	document, err := r.encodeSBOM(t, "linux", dependencies)
+	if err != nil {
+		return err
+	}
+	return r.writeFile(r.nameProgramArtifact(t.program, t.arch+".cdx.json"), document)
+}
+
+// encodeSBOM returns a CycloneDX document.
+func (r *release) encodeSBOM(t target, system string, dependencies []dependency) ([]byte, error) {
 	var components []cdx.Component
 	var references []string
 	for _, d := range dependencies {
 		escape := strings.NewReplacer("@", "%40", "+", "%2B").Replace
-		purl := "pkg:" + d.ecosystem + "/" + escape(d.name) + "@" + escape(d.version)
+		purl := strings.TrimSuffix("pkg:"+d.ecosystem+"/"+escape(d.name)+"@"+escape(d.version), "@")
 		c := cdx.Component{BOMRef: purl, PackageURL: purl, Type: cdx.ComponentTypeLibrary, Name: d.name, Version: d.version}
+		if d.credits != "" {
+			c.Type = cdx.ComponentTypeData
+		}
 		if d.license != "" {
 			c.Licenses = &cdx.Licenses{{Expression: d.license}}
 		}
@@ -72,29 +93,25 @@ func (r *release) writeSBOM(t target, dependencies []dependency) error {
 		BOMRef: t.program, Type: cdx.ComponentTypeApplication, Name: t.program, Version: r.version,
 		Licenses:   &cdx.Licenses{{Expression: "Apache-2.0"}},
 		Hashes:     &[]cdx.Hash{{Algorithm: cdx.HashAlgoSHA256, Value: fmt.Sprintf("%x", sha256.Sum256(t.binary))}},
-		Properties: &[]cdx.Property{{Name: "sotto:revision", Value: r.commit}, {Name: "sotto:platform", Value: "linux/" + t.arch}},
+		Properties: &[]cdx.Property{{Name: "sotto:revision", Value: r.commit}, {Name: "sotto:platform", Value: system + "/" + t.arch}},
 	}}
 	bom.Components, bom.Dependencies = &components, &[]cdx.Dependency{{Ref: t.program, Dependencies: &references}}
 	var document bytes.Buffer
-	if err := cdx.NewBOMEncoder(&document, cdx.BOMFileFormatJSON).SetPretty(true).EncodeVersion(bom, cdx.SpecVersion1_5); err != nil {
-		return err
-	}
-	return r.writeFile(r.nameProgramArtifact(t.program, t.arch+".cdx.json"), document.Bytes())
+	err := cdx.NewBOMEncoder(&document, cdx.BOMFileFormatJSON).SetPretty(true).EncodeVersion(bom, cdx.SpecVersion1_5)
+	return document.Bytes(), err
 }
 
 var licenseFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)`)
 
-// wordListCredits is the license of the word list that the binary embeds to reject weak passwords.
-const wordListCredits = "internal/feature/identity/strength/CREDITS"
-
-// collectLicenses returns the license texts of the dependencies, and of the word list and the prompts that
-// the services embed.
-func (r *release) collectLicenses(dependencies []dependency, hasServices bool) ([]byte, error) {
-	args := []string{"list", "-m", "-f", "{{.Path}} {{.Dir}}"}
-	for _, d := range dependencies {
-		if d.ecosystem == "golang" && d.name != "stdlib" {
-			args = append(args, d.name)
-		}
+// listModules returns the Go modules of a binary, with the licenses that their files have.
+func (r *release) listModules(binary string) ([]dependency, error) {
+	info, err := buildinfo.ReadFile(binary)
+	if err != nil {
+		return nil, err
+	}
+	modules, args := []dependency{{ecosystem: "golang", name: "stdlib", version: strings.TrimPrefix(info.GoVersion, "go")}}, []string{"list", "-m", "-f", "{{.Path}} {{.Dir}}"}
+	for _, module := range info.Deps {
+		modules, args = append(modules, dependency{ecosystem: "golang", name: module.Path, version: module.Version}), append(args, module.Path)
 	}
 	list, err := r.run(nil, goCommand(), args...)
 	if err != nil {
@@ -109,38 +126,49 @@ func (r *release) collectLicenses(dependencies []dependency, hasServices bool) (
 		name, dir, _ := strings.Cut(strings.TrimSpace(line), " ")
 		dirs[name] = dir
 	}
+	for i := range modules {
+		m := &modules[i]
+		if m.notices, err = readNotices(dirs[m.name]); err != nil {
+			return nil, fmt.Errorf("license of %s: %w", m.name, err)
+		}
+		m.license = identifyLicenses(m.notices)
+	}
+	return modules, nil
+}
+
+func readNotices(dir string) (string, error) {
+	entries, err := os.ReadDir(dir)
+	var text strings.Builder
+	for _, e := range entries {
+		if !e.IsDir() && licenseFile.MatchString(e.Name()) {
+			content, err := os.ReadFile(filepath.Join(dir, e.Name()))
+			if err != nil {
+				return "", err
+			}
+			fmt.Fprintf(&text, "%s\n", content)
+		}
+	}
+	return text.String(), err
+}
+
+// identifyLicenses takes all licenses in a text to apply, because it cannot tell a choice between them.
+func identifyLicenses(notices string) string {
+	var ids []string
+	for _, match := range licensecheck.Scan([]byte(notices)).Match {
+		if !match.IsURL {
+			ids = append(ids, match.ID)
+		}
+	}
+	slices.Sort(ids)
+	return strings.Join(slices.Compact(ids), " AND ")
+}
+
+func formatNotices(dependencies []dependency) []byte {
 	var text bytes.Buffer
 	for _, d := range dependencies {
-		fmt.Fprintf(&text, "==== %s\n\n", strings.TrimSpace(d.name+" "+d.version+" "+d.license))
-		if d.ecosystem != "golang" {
-			fmt.Fprintf(&text, "%s\n", d.notices)
-			continue
-		}
-		entries, err := os.ReadDir(dirs[d.name])
-		if err != nil {
-			return nil, fmt.Errorf("license of %s: %w", d.name, err)
-		}
-		for _, e := range entries {
-			if !e.IsDir() && licenseFile.MatchString(e.Name()) {
-				content, err := os.ReadFile(filepath.Join(dirs[d.name], e.Name()))
-				if err != nil {
-					return nil, err
-				}
-				fmt.Fprintf(&text, "%s\n", content)
-			}
+		if d.ecosystem != generic || d.notices != "" {
+			fmt.Fprintf(&text, "==== %s\n\n%s", strings.Join(strings.Fields(d.name+" "+d.version+" "+d.license), " "), d.notices)
 		}
 	}
-	if !hasServices {
-		return text.Bytes(), nil
-	}
-	credits, err := os.ReadFile(filepath.Join(r.root, wordListCredits))
-	if err != nil {
-		return nil, err
-	}
-	fmt.Fprintf(&text, "==== password word list\n\n%s\n", credits)
-	if credits, err = os.ReadFile(filepath.Join(r.root, "internal/feature/sip/prompt/audio/CREDITS")); err != nil {
-		return nil, err
-	}
-	fmt.Fprintf(&text, "==== telephone prompts\n\n%s\n", credits)
-	return text.Bytes(), nil
+	return text.Bytes()
 }

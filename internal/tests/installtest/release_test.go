@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -96,7 +97,17 @@ func TestTarball(t *testing.T) {
 		Components []struct{ PURL string }
 	}
 	must.Succeed(t, json.Unmarshal(must.Get(os.ReadFile(findArtifact(t, runtime.GOARCH+".cdx.json")))(t), &sbom))
-	must.Succeed(t, contains(fmt.Sprint(sbom), fmt.Sprintf("%x", sha256.Sum256(must.Get(os.ReadFile(binary))(t))), "pkg:golang/github.com/pion/dtls/v3@v", "pkg:npm/ts-mls@", "video-processors@"))
+	must.Succeed(t, contains(fmt.Sprint(sbom), fmt.Sprintf("%x", sha256.Sum256(must.Get(os.ReadFile(binary))(t))), "pkg:golang/github.com/pion/dtls/v3@v", "pkg:npm/ts-mls@", "video-processors@",
+		"pkg:generic/openjpeg", "pkg:generic/telephone-prompts"))
+	dir, code := filepath.Dir(binary), regexp.MustCompile("(?s)```.*?```|`[^`]*`")
+	must.Succeed(t, contains(run(t, "grep", "^====", dir+"/THIRD-PARTY-LICENSES"), " BSD-3-Clause\n==== ", "telephone-prompts"))
+	for _, page := range strings.Fields(run(t, "find", dir, "-name", "*.md")) {
+		for _, link := range regexp.MustCompile(`\]\(([^:#()\s]+)[#)]`).FindAllStringSubmatch(code.ReplaceAllString(run(t, "cat", page), ""), -1) {
+			if _, err := os.Stat(filepath.Join(filepath.Dir(page), link[1])); err != nil {
+				t.Errorf("%s: %v", page, err)
+			}
+		}
+	}
 	for program, hasWebClient := range map[string]bool{"sotto-edge": true, "sotto-turn": false} {
 		document := string(must.Get(os.ReadFile(findArtifact(t, program+"_*_"+runtime.GOARCH+".cdx.json")))(t))
 		if !strings.Contains(document, `"name": "`+program+`"`) || strings.Contains(document, "pkg:npm/") != hasWebClient {
