@@ -94,6 +94,13 @@ func TestDoctorCommand(t *testing.T) {
 	}
 }
 
+func TestHelpNamesAlternativeFlags(t *testing.T) {
+	_, out, _ := shell(t, "restore", "--help")
+	if text := strings.Join(strings.Fields(out), " "); !strings.HasPrefix(text, "Usage: sotto restore [flags]") || !strings.Contains(text, "one of these flags: --passphrase-file, --key-file, --kit.") {
+		t.Error(out)
+	}
+}
+
 func TestHelpGroupsEveryCommand(t *testing.T) {
 	for args, first := range map[string]string{"--help": "Get started:\n  serve", "ctl --help": "Meetings:\n  ctl conferences", "kms --help": "Commands:\n  kms"} {
 		_, out, _ := shell(t, strings.Fields(args)...)

@@ -32,7 +32,7 @@ var commandGroups = map[string][]commandGroup{
 }
 
 // maxUngrouped is the longest list of commands that needs no headings.
-const maxUngrouped = 12
+const maxUngrouped = 10
 
 // printHelp groups the commands only now, because kong would pass a command's group on to its subcommands.
 func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
@@ -55,5 +55,19 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 			return cmp.Compare(slices.Index(order, a.Name), slices.Index(order, b.Name))
 		})
 	}
+	describeAlternatives(parent)
 	return kong.DefaultHelpPrinter(options, ctx)
+}
+
+// describeAlternatives takes required flags that exclude each other out of the usage line, which would demand all.
+func describeAlternatives(command *kong.Node) {
+	var names []string
+	for _, flag := range command.Flags {
+		if flag.Required && len(flag.Xor) > 0 {
+			flag.Required, names = false, append(names, "--"+flag.Name)
+		}
+	}
+	if len(names) > 0 {
+		command.Help += " Give one of these flags: " + strings.Join(names, ", ") + "."
+	}
 }

@@ -140,6 +140,9 @@ func (p *turnProcess) announce(lock *dirlock.DirLock) error {
 			return err
 		}
 	}
+	if p.opts.Config.Log.Format != "json" {
+		fmt.Fprint(p.opts.Stdout, p.formatBanner(adminURL))
+	}
 	p.log.Info("serving", "version", p.opts.Version, "admin", adminURL, "turn_only", true)
 	return nil
 }

@@ -27,6 +27,9 @@ func TestRelayProgram(t *testing.T) {
 	l.wrapper = []string{"env", "SOTTO_TURN_ENGINE=tcx", "SOTTO_TURN_ALLOW_PEERS=" + peerIP + "/32"}
 	l.startServer("serve", "--admin", "--config", file, "--data", data)
 	l.expectOpenPorts("tcp 3478", "tcp 8444", "udp 3478")
+	if out := l.log(); !strings.Contains(out, "Relay        turn:") || !strings.Contains(out, "Data         "+data) || strings.Contains(out, "need credentials") {
+		t.Errorf("the first screen:\n%s", out)
+	}
 	lab.StartProcess(t, l.clients, exec.Command(suite.RequireTool(t, "turnutils_peer"), "-L", peerIP))
 	must.WaitFor(t, "coturn's peer", func() bool { return strings.Contains(l.run(l.clients, "ss", "-Hlnu"), peerIP+":3480") })
 	l.runCoturnClient(serverIP, "-e "+peerIP+" -n 100")
