@@ -20,7 +20,7 @@ type portable struct {
 	pinned   netip.Addr
 	features Features
 
-	counters counters
+	counters *counters
 	awake    atomic.Bool
 	timer    *time.Timer // cuts a read short
 
@@ -47,7 +47,7 @@ const pollTime = time.Millisecond
 var past = time.Unix(1, 0)
 
 func listenPortable(cfg Config) (*portable, error) {
-	p := &portable{reserved: -1, in: make([]byte, maxDatagram)}
+	p := &portable{reserved: -1, counters: new(counters), in: make([]byte, maxDatagram)}
 	network := "udp"
 	listen := net.UDPAddrFromAddrPort(unmap(cfg.Listen))
 	if wildcard(cfg.Listen) {
