@@ -46,7 +46,7 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 			names := strings.Fields(g.commands)
 			order = append(order, names...)
 			for _, child := range parent.Children {
-				if slices.Contains(names, child.Name) {
+				if !child.Hidden && slices.Contains(names, child.Name) {
 					child.Group = &kong.Group{Key: g.title, Title: g.title}
 				}
 			}
