@@ -31,14 +31,18 @@ func FuzzEstimator(f *testing.F) {
 	f.Add(script(0, 40, 1, 40, 0, 40, 2, 20, 5, 3, 7, 1), twcc, true)
 	f.Add(script(0, 40, 0, 40, 2, 90, 3, 200, 6, 9), ccfb, true)
 	f.Add(script(2, 2, 4, 9, 5, 250, 2, 2, 7, 7), append(twcc, ccfb...), false)
+	f.Add(script(5, 134, 4, 0, 3, 115, 4, 0), twcc, false)
 	f.Fuzz(func(t *testing.T, script, feedback []byte, send bool) {
 		const least, most = 50_000, 9_000_000
+		feedback = append([]byte(nil), feedback...) // the script changes it
 		e := bwe.New(bwe.Config{Max: most})
 		var (
 			now   = second
 			seq   = uint16(1)
 			start = e.Target()
 			probe bwe.ProbeID
+
+			isWanted bool
 		)
 		for ; len(script) >= 2; script = script[2:] {
 			arg := int64(script[1])
@@ -58,8 +62,12 @@ func FuzzEstimator(f *testing.F) {
 				now += arg * arg * ms / 16
 			case 4:
 				e.ReceiverReport(uint8(arg), now)
+				if isWanted { // without feedback, a report of no loss lets the target grow toward the next layer
+					start = e.Target()
+				}
 			case 5:
 				e.Want(uint64(arg)<<16, now)
+				isWanted = arg > 0
 			case 6:
 				if p, ok := e.Probe(now); ok {
 					probe = p.ID
@@ -84,7 +92,7 @@ func FuzzEstimator(f *testing.F) {
 				t.Fatalf("target %d", got)
 			}
 			if !send && got > start {
-				t.Fatalf("target %d with nothing sent, %d at first", got, start)
+				t.Fatalf("target %d after step %d with nothing sent, %d at first", got, script[0]%10, start)
 			}
 			start = min(start, got)
 			if r := e.PacingRate(); r < got {
