@@ -1218,6 +1218,7 @@ export interface Messaging {
         readonly "epoch": number;
         readonly "group"?: string;
         readonly "members": readonly (Messaging["Member"])[];
+        readonly "parts"?: readonly (number)[];
         readonly "readSum"?: number;
         readonly "readers"?: number;
     };
