@@ -19,7 +19,7 @@ var commandGroups = map[string][]commandGroup{
 		{"Back up and move data:", "backup restore recovery-kit migrate"},
 		{"Run one service on its own:", "turn kms identity sip content inbound recording streaming captions"},
 		{"Measure, verify and develop:", "bench verify-client sdk"},
-		{"Packages and shells:", "version completion complete-words man unit kube"},
+		{"Packages and shells:", "version completion man unit kube"},
 	},
 	"ctl": {
 		{"Meetings:", "conferences participants tokens encryption recording captions whip stream stream-keys"},
@@ -41,12 +41,13 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 		parent, groups = selected, commandGroups[selected.Path()]
 	}
 	if len(parent.Children) > maxUngrouped {
+		parent.Children = slices.DeleteFunc(parent.Children, func(child *kong.Node) bool { return child.Hidden }) // each would print its heading
 		var order []string
 		for _, g := range groups {
 			names := strings.Fields(g.commands)
 			order = append(order, names...)
 			for _, child := range parent.Children {
-				if !child.Hidden && slices.Contains(names, child.Name) {
+				if slices.Contains(names, child.Name) {
 					child.Group = &kong.Group{Key: g.title, Title: g.title}
 				}
 			}
