@@ -226,7 +226,7 @@ func TestMalformed(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	for range 3000 { // what the library has started ends by itself
-		if runtime.NumGoroutine() <= routines {
+		if runtime.NumGoroutine() <= routines && files() <= filesBefore {
 			break
 		}
 		<-time.After(10 * time.Millisecond)

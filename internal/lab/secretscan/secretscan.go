@@ -81,7 +81,9 @@ func (n *Needles) SearchMemory(t *testing.T, pid int) map[string]bool {
 		}
 		for at := from; at < to; at += uint64(len(chunk) - n.longest) { // chunks overlap by the longest needle
 			part := chunk[:min(uint64(len(chunk)), to-at)]
-			if _, err := memory.ReadAt(part, int64(at)); err != nil {
+			if read, err := memory.ReadAt(part, int64(at)); err != nil && !isMapped(pid, line) {
+				part = part[:read] // the process has unmapped some of it meanwhile
+			} else if err != nil {
 				// Kernel pages and memfd_secret mappings are unreadable.
 				if fields := strings.Fields(line); len(fields) < 6 {
 					t.Errorf("process %d: memory that cannot be read: %s%v", pid, line, err)
@@ -90,7 +92,7 @@ func (n *Needles) SearchMemory(t *testing.T, pid int) map[string]bool {
 			}
 			n.Search(part, found)
 			size += len(part)
-			if at+uint64(len(part)) == to {
+			if to-at <= uint64(len(chunk)) {
 				break
 			}
 		}
@@ -99,6 +101,12 @@ func (n *Needles) SearchMemory(t *testing.T, pid int) map[string]bool {
 		t.Errorf("process %d: %d bytes of memory are too few for it", pid, size)
 	}
 	return found
+}
+
+// isMapped reports whether a process still has the line of its memory map. It does if the map is unreadable.
+func isMapped(pid int, line string) bool {
+	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
+	return err != nil || strings.Contains(string(maps), line)
 }
 
 // SearchFiles returns the names of the secrets in the files under a directory, except in the skipped
