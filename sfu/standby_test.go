@@ -75,15 +75,16 @@ func TestGoldenHandovers(t *testing.T) {
 			// A path is the client's address and port, then the server's address. Point it at a socket of this test.
 			const loopback = "\x04\x7f\x00\x00\x01"
 			var clients []*net.UDPConn
+			var replacements []string // applied in one pass, because a socket may get the other path's port
 			for _, rest := range strings.Split(string(b), loopback)[1:] {
 				if len(rest) == 2 {
 					conn, a := openSocket(t)
 					clients = append(clients, conn)
-					b = bytes.ReplaceAll(b, []byte(loopback+rest), append([]byte(loopback), byte(a.Port()>>8), byte(a.Port())))
+					replacements = append(replacements, loopback+rest, loopback+string([]byte{byte(a.Port() >> 8), byte(a.Port())}))
 				}
 			}
 			f, g := pair(t)
-			ends := f.takeOver(sfu.NewHandover(b))
+			ends := f.takeOver(sfu.NewHandover([]byte(strings.NewReplacer(replacements...).Replace(string(b)))))
 			if len(ends) != 2 || len(clients) != 2 {
 				t.Fatalf("%d endpoints, %d paths", len(ends), len(clients))
 			}
