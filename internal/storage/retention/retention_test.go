@@ -1,6 +1,8 @@
 package retention
 
 import (
+	"log/slog"
+	"strings"
 	"testing"
 	"time"
 )
@@ -60,5 +62,14 @@ func TestLimitReplacesMissingState(t *testing.T) {
 	clock.Limit(epoch)
 	if state := clock.Advance(State{}, epoch.Add(400*day)); !state.Time.Equal(epoch) {
 		t.Errorf("retention time is %v, want %v", state.Time, epoch)
+	}
+}
+
+func TestJumpIsLoggedWithAReadableDelay(t *testing.T) {
+	var log strings.Builder
+	now := time.Now()
+	NewClock(now, slog.New(slog.NewJSONHandler(&log, nil))).Advance(State{Time: now.AddDate(0, 0, -7).Round(0)}, now)
+	if !strings.Contains(log.String(), `"delay":"72h0m0s"`) {
+		t.Error(log.String())
 	}
 }

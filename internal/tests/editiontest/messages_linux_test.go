@@ -34,3 +34,13 @@ turn = {listen = "127.0.0.1:0", tls_listen = "127.0.0.1:0", engine = "batch"}
 	relay.AwaitOutput(t, "ACME is off")
 	expectRefusal(t, "sotto-turn", []string{"ctl", "--config", file, "--data", data, "turn", "list"}, "`sotto-turn serve --admin`")
 }
+
+func TestEdgeGroupsItsCommands(t *testing.T) {
+	t.Parallel()
+	for args, first := range map[string]string{"--help": "Get started:\n  serve", "ctl --help": "Meetings:\n  ctl conferences"} {
+		code, out, _ := lab.RunCommand(t, nil, exec.Command(lab.Program(t, "sotto-edge"), strings.Fields(args)...))
+		if code != 0 || !strings.Contains(out, first) || strings.Contains(out, "Commands:") {
+			t.Errorf("%s: exit code %d:\n%s", args, code, out)
+		}
+	}
+}
