@@ -89,6 +89,9 @@ func (m *Meter) Measure(now time.Time, media Media) (fullest Usage) {
 	offered := 8 * float64(media.Bytes-sent.Bytes) / elapsed.Seconds()
 	for device, bytes := range carriers {
 		throughput := 8 * float64(bytes) / elapsed.Seconds()
+		if device == "lo" && m.configured > 0 { // it also counts what the clients send, which the setting does not limit
+			throughput = min(throughput, offered)
+		}
 		u := Usage{Device: device, Rate: m.updateRate(device, throughput, elapsed)}
 		if u.Rate == 0 {
 			continue

@@ -45,6 +45,7 @@ func TestMeasure(t *testing.T) {
 	}{
 		{"the device's speed", 0, 1, traffic{500, sent{"eth0": 750}, 0}, Usage{"eth0", 1000e6, 0.75, 0.5, false}},
 		{"a setting", 200e6, 1, traffic{100, sent{"eth0": 100, "lo": 900}, 0}, Usage{"eth0", 200e6, 0.5, 0.5, false}},
+		{"a setting, and local clients", 200e6, 1, traffic{100, sent{"lo": 160}, 0}, Usage{"lo", 200e6, 0.5, 0.5, false}},
 		{"a setting above the speed", 2000e6, 1, traffic{1000, sent{"eth0": 1000}, 0}, Usage{"eth0", 2000e6, 0.5, 0.5, false}},
 		{"another device is full", 0, 1, traffic{500, sent{"eth0": 500, "slow": 99}, 0}, Usage{"eth0", 1000e6, 0.5, 0.5, false}},
 		{"twice the speed", 0, 5, traffic{200, sent{"slow": 100}, 500}, Usage{"slow", 100e6, 2, 2, true}},
