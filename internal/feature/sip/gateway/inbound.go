@@ -206,7 +206,7 @@ func (in *incoming) routeCall() (destination, *ua.Rejection) {
 	ctx, fromPhone := in.Context(), in.callsFromPhone()
 	route, routed := in.findRoute()
 	in.party.language = cmp.Or(route.Language, in.party.language)
-	fallback := routed || in.party.trunk != nil && !in.hasInboundRoutes()
+	fallback := routed || in.party.trunk != nil && !in.hasInboundRoutes() && !in.isExtensionCallFromPBX()
 	ambiguous := in.party.account != "" && in.settings.Calling.PhonesDialOut && resemblesCode(in.settings, in.Target.User)
 	if _, isCode := id.ParseCode(in.Target.User); isCode && (!routed || route.Number == "*") {
 		ticket, err := in.g.resolveCode(ctx, in.party.guesser, in.Target.User)

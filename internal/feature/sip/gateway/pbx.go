@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/feature/sip/dialplan"
 	"github.com/sotto-edge/sotto/internal/feature/sip/sipmsg"
 	"github.com/sotto-edge/sotto/internal/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/feature/sip/ua"
@@ -21,6 +22,23 @@ func chooseExpiry(t store.Trunk) time.Duration {
 		return time.Minute
 	}
 	return 0
+}
+
+func isExtension(user string) bool {
+	_, err := dialplan.ParseExtension(user, "")
+	return err == nil
+}
+
+// isExtensionCallFromPBX reports whether a PBX calls an extension other than the one that its trunk has registered.
+func (in *incoming) isExtensionCallFromPBX() bool {
+	t, called := in.party.trunk, in.Target.User
+	if t == nil || !t.PBX {
+		return false
+	}
+	if t.Register && called == t.Username { // the Request-URI is the registered contact
+		return in.To.User != t.Username && isExtension(in.To.User)
+	}
+	return isExtension(called)
 }
 
 // identifyToPBX replaces the public caller ID by the caller's extension and name if the trunk leads to a
