@@ -392,12 +392,14 @@ func (in *incoming) nameCaller(c *call) {
 	}
 	if number := c.describe().From; !in.Private && !isAnonymous(number) && !isAnonymous(in.From.User) {
 		name := in.From.Name
-		if in.party.trunk != nil {
+		if in.party.isPBX() {
+			name = cmp.Or(in.Asserted.Name, name)
+		} else if in.party.trunk != nil {
 			name = cmp.Or(name, in.Asserted.Name)
 		}
 		c.party.id = callerID{Number: fmt.Sprintf("%.64s", number), Name: fmt.Sprintf("%.64s", name)}
 	}
-	c.party.name = displayName(c.party.id.Number, c.party.language)
+	c.party.name = c.party.chooseName(c.party.id)
 }
 
 func (in *incoming) answerCall(c *call, to destination) {

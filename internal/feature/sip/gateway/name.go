@@ -3,6 +3,8 @@ package gateway
 import (
 	"strings"
 	"unicode"
+
+	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 )
 
 const (
@@ -36,6 +38,27 @@ func displayName(user, language string) string {
 		return "非通知"
 	}
 	return "Anonymous"
+}
+
+// cleanName returns a SIP display name in a form that a meeting accepts. It returns "" if the name has no
+// letter, or enough digits to hold a telephone number.
+func cleanName(name string) string {
+	digits := 0
+	name = strings.Map(func(r rune) rune {
+		switch {
+		case unicode.IsDigit(r):
+			digits++
+		case unicode.IsSpace(r):
+			return ' '
+		case !unicode.IsPrint(r), unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r), r == '\ufffc', r == unicode.ReplacementChar:
+			return -1
+		}
+		return r
+	}, name)
+	if name = e2eeformat.SanitizeName(name); digits > maxExtensionDigits || !strings.ContainsFunc(name, unicode.IsLetter) {
+		return ""
+	}
+	return strings.TrimSpace(name)
 }
 
 // isAnonymous reports whether a user part stands for a withheld number (RFC 3323 §4.1.1.3).

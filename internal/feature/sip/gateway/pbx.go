@@ -24,6 +24,17 @@ func chooseExpiry(t store.Trunk) time.Duration {
 	return 0
 }
 
+func (p party) isPBX() bool { return p.trunk != nil && p.trunk.PBX }
+
+// chooseName returns a caller's name in the participant list. Only a PBX may supply it, and only for an
+// extension: the name of an outside caller would reveal what the masked number hides.
+func (p party) chooseName(id callerID) string {
+	if name := cleanName(id.Name); name != "" && p.isPBX() && isExtension(id.Number) {
+		return name
+	}
+	return displayName(id.Number, p.language)
+}
+
 func isExtension(user string) bool {
 	_, err := dialplan.ParseExtension(user, "")
 	return err == nil
@@ -32,7 +43,7 @@ func isExtension(user string) bool {
 // isExtensionCallFromPBX reports whether a PBX calls an extension other than the one that its trunk has registered.
 func (in *incoming) isExtensionCallFromPBX() bool {
 	t, called := in.party.trunk, in.Target.User
-	if t == nil || !t.PBX {
+	if !in.party.isPBX() {
 		return false
 	}
 	if t.Register && called == t.Username { // the Request-URI is the registered contact
@@ -61,19 +72,18 @@ func (out *outgoing) identifyToPBX(options *ua.DialOptions, t store.Trunk, user 
 
 // followIdentity names the party that a PBX has connected to the call, as after a transfer (RFC 4916).
 func (c *call) followIdentity(asserted ua.Identity) {
-	t := c.party.trunk
-	if t == nil || !t.PBX {
+	if !c.party.isPBX() {
 		return
 	}
 	var id callerID
 	if !isAnonymous(asserted.User) {
-		number := c.g.cfg.Store.Snapshot().Normalize(t.Name, asserted.User)
+		number := c.g.cfg.Store.Snapshot().Normalize(c.party.trunkName(), asserted.User)
 		id = callerID{Number: fmt.Sprintf("%.64s", number), Name: fmt.Sprintf("%.64s", asserted.Name)}
 	}
-	if id.Number == c.pair.describeParty().ID.Number {
+	if known := c.pair.describeParty().ID; id.Number == known.Number && (id.Name == "" || id.Name == known.Name) {
 		return
 	}
-	c.pair.reported.Store(&partyReport{ID: id, Name: displayName(id.Number, c.party.language)})
+	c.pair.reported.Store(&partyReport{ID: id, Name: c.party.chooseName(id)})
 	c.markChanged()
 	signal(c.pair.renamed)
 	if partner := c.pair.partner.Load(); partner != nil {

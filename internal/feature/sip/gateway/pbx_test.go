@@ -61,3 +61,52 @@ func TestUnassignedExtensionGetsNoCodePrompt(t *testing.T) {
 		}
 	}
 }
+
+func TestNameOfPBXCaller(t *testing.T) {
+	g := newOfflineGateway(t)
+	carrier, pbx := &store.Trunk{Name: "carrier"}, &store.Trunk{Name: "pbx", TrunkBehavior: store.TrunkBehavior{PBX: true}}
+	receive := func(trunk *store.Trunk, number string, invite *ua.Invite) *call {
+		c := g.newCall(store.CDR{From: number})
+		(&incoming{Invite: invite, party: party{trunk: trunk}}).nameCaller(c)
+		return c
+	}
+	for _, tt := range []struct {
+		trunk              *store.Trunk
+		number, name, want string
+	}{
+		{pbx, "2001", "Alexandria Featherstonehaugh", "Alexandria Featherstonehaugh"},
+		{pbx, "200100", "山田\u3000太郎", "山田 太郎"},
+		{pbx, "2001", "A\u202e\u200e\ufffdnn", "Ann"},
+		{pbx, "2001", "\u3164", "2001"},
+		{pbx, "2001", "", "2001"},
+		{pbx, "2001", "Mobile 415-555-0123", "2001"},
+		{pbx, "+14155550123", "Pat Outside", "•••• 0123"},
+		{carrier, "2001", "Ann", "2001"},
+		{nil, "2001", "Ann", "2001"},
+	} {
+		from := ua.Identity{User: tt.number, Name: tt.name}
+		if got := receive(tt.trunk, tt.number, &ua.Invite{From: from}).pair.describeParty().Name; got != tt.want {
+			t.Errorf("%+v is listed as %q, want %q", from, got, tt.want)
+		}
+	}
+
+	ann := ua.Identity{User: "2001", Name: "Ann"}
+	if got := receive(pbx, "2001", &ua.Invite{From: ann, Asserted: ann, Private: true}).pair.describeParty().Name; got != "Anonymous" {
+		t.Errorf("a caller who asks for privacy is listed as %q", got)
+	}
+	c := receive(pbx, "2001", &ua.Invite{From: ua.Identity{User: "2001", Name: "The CEO"}, Asserted: ann})
+	for _, step := range []struct {
+		asserted ua.Identity
+		want     string
+	}{
+		{ua.Identity{User: "2001"}, "Ann"},
+		{ua.Identity{User: "2002"}, "2002"},
+		{ua.Identity{User: "2002", Name: "Ben"}, "Ben"},
+		{ua.Identity{User: "+14155550123", Name: "Pat Outside"}, "•••• 0123"},
+		{ua.Identity{}, "Anonymous"},
+	} {
+		if c.followIdentity(step.asserted); c.pair.describeParty().Name != step.want {
+			t.Errorf("after %+v, the caller is listed as %q, want %q", step.asserted, c.pair.describeParty().Name, step.want)
+		}
+	}
+}
