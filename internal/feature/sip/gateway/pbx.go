@@ -59,6 +59,7 @@ func (out *outgoing) identifyToPBX(options *ua.DialOptions, t store.Trunk, user 
 	if !t.PBX || caller.Number == "" {
 		return false
 	}
+	out.updateRecord(func(r *store.CDR) { r.From = caller.Number })
 	*options = out.g.trunks.newDialOptions(t, user, caller.Number)
 	ensureCallerID(options, t, caller.Number)
 	options.From.Name = caller.Name

@@ -110,3 +110,20 @@ func TestNameOfPBXCaller(t *testing.T) {
 		}
 	}
 }
+
+func TestCDRHasTheCallerIDThatWasSent(t *testing.T) {
+	const public = "+12125550100"
+	g := newOfflineGateway(t)
+	out := &outgoing{call: g.newCall(store.CDR{}), settings: g.cfg.Store.Snapshot(), caller: callerID{Number: "301", Name: "Dana"}}
+	for _, attempt := range []struct {
+		isPBX bool
+		want  string
+	}{{true, "301"}, {false, public}} {
+		trunk := store.Trunk{Name: "t", Address: "t.test", CallerID: public, TrunkBehavior: store.TrunkBehavior{PBX: attempt.isPBX}}
+		options := out.selectTrunk(trunk, "2002")
+		out.identifyToPBX(&options, trunk, "2002")
+		if from := out.describe().From; from != attempt.want || options.From.User != attempt.want {
+			t.Errorf("pbx=%t: the CDR has %q and From has %q, want %q", attempt.isPBX, from, options.From.User, attempt.want)
+		}
+	}
+}
