@@ -156,7 +156,7 @@ func TestCallerIdentityAtTrunks(t *testing.T) {
 			caller.Await("Reason:")
 			want := "<sip:" + dialInNumber + "@"
 			if isPBX && number != outsideNumber {
-				want = `"D\" <sip:1@x>, \"ナ" <sip:301@`
+				want = `"D' <sip:1@x>, 'ナ" <sip:301@`
 			}
 			checkInvite(t, callee, "From: "+want, "P-Asserted-Identity: "+want)
 		}

@@ -393,7 +393,7 @@ func (in *incoming) nameCaller(c *call) {
 	if number := c.describe().From; !in.Private && !isAnonymous(number) && !isAnonymous(in.From.User) {
 		name := in.From.Name
 		if in.party.isPBX() {
-			name = cmp.Or(in.Asserted.Name, name)
+			name = nameFromPBX.Replace(cmp.Or(in.Asserted.Name, name))
 		} else if in.party.trunk != nil {
 			name = cmp.Or(name, in.Asserted.Name)
 		}

@@ -15,6 +15,13 @@ import (
 // callbackHeader gives a PBX the public number of an emergency caller, for the call to its carrier.
 const callbackHeader = "Sotto-Callback"
 
+// Asterisk keeps the quoted-pairs (RFC 3261 §25.1) of a display name that it receives, and escapes them
+// again when it passes the name on. So a PBX gets names that need none, and its own lose the second escape.
+var (
+	nameToPBX   = strings.NewReplacer(`"`, "'", `\`, "/")
+	nameFromPBX = strings.NewReplacer(`\"`, `"`, `\\`, `\`)
+)
+
 // chooseExpiry returns the lifetime of a trunk's registration, or 0 for the default. A PBX gets a short one,
 // because it may lose its bindings in a restart that falls between two keepalives.
 func chooseExpiry(t store.Trunk) time.Duration {
@@ -62,10 +69,10 @@ func (out *outgoing) identifyToPBX(options *ua.DialOptions, t store.Trunk, user 
 	out.updateRecord(func(r *store.CDR) { r.From = caller.Number })
 	*options = out.g.trunks.newDialOptions(t, user, caller.Number)
 	ensureCallerID(options, t, caller.Number)
-	options.From.Name = caller.Name
+	options.From.Name = nameToPBX.Replace(caller.Name)
 	for i, h := range options.Headers {
 		if caller.Name != "" && strings.HasPrefix(h.Value, formatIdentity(t, caller.Number)) {
-			options.Headers[i].Value = sipmsg.Quote(caller.Name) + " " + h.Value
+			options.Headers[i].Value = sipmsg.Quote(options.From.Name) + " " + h.Value
 		}
 	}
 	return true
@@ -79,7 +86,7 @@ func (c *call) followIdentity(asserted ua.Identity) {
 	var id callerID
 	if !isAnonymous(asserted.User) {
 		number := c.g.cfg.Store.Snapshot().Normalize(c.party.trunkName(), asserted.User)
-		id = callerID{Number: fmt.Sprintf("%.64s", number), Name: fmt.Sprintf("%.64s", asserted.Name)}
+		id = callerID{Number: fmt.Sprintf("%.64s", number), Name: fmt.Sprintf("%.64s", nameFromPBX.Replace(asserted.Name))}
 	}
 	if known := c.pair.describeParty().ID; id.Number == known.Number && (id.Name == "" || id.Name == known.Name) {
 		return

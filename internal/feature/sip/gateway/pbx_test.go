@@ -127,3 +127,24 @@ func TestCDRHasTheCallerIDThatWasSent(t *testing.T) {
 		}
 	}
 }
+
+func TestNamesCrossAPBXWithoutEscapes(t *testing.T) {
+	g := newOfflineGateway(t)
+	pbx := store.Trunk{Name: "pbx", Address: "pbx.test", TrunkBehavior: store.TrunkBehavior{PBX: true}}
+	pbx.IdentityHeader = store.IdentityAsserted
+	out := &outgoing{call: g.newCall(store.CDR{}), caller: callerID{Number: "301", Name: `Dana "D" R\D`}}
+	var options ua.DialOptions
+	out.identifyToPBX(&options, pbx, "2002")
+	if options.From.Name != "Dana 'D' R/D" || options.Headers[0].Value != `"Dana 'D' R/D" <sip:301@pbx.test>` {
+		t.Errorf("the PBX gets %q and %q", options.From.Name, options.Headers)
+	}
+
+	c := g.newCall(store.CDR{From: "2001"})
+	(&incoming{Invite: &ua.Invite{From: ua.Identity{User: "2001", Name: `Ann \"A\"`}}, party: party{trunk: &pbx}}).nameCaller(c)
+	if name := c.pair.describeParty().ID.Name; name != `Ann "A"` {
+		t.Errorf("the caller is named %s", name)
+	}
+	if c.followIdentity(ua.Identity{User: "2002", Name: `Ben \"B\"`}); c.pair.describeParty().ID.Name != `Ben "B"` {
+		t.Errorf("after a transfer, the caller is named %s", c.pair.describeParty().ID.Name)
+	}
+}
