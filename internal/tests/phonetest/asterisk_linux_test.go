@@ -161,4 +161,8 @@ func TestCallerIdentityAtTrunks(t *testing.T) {
 			checkInvite(t, callee, "From: "+want, "P-Asserted-Identity: "+want)
 		}
 	}
+	c.ctl("sip routes set operator direction=outbound number=0 trunks=carrier", ".")
+	caller, callee := dana.Dial("0"), trunk.AwaitCall().Respond(486)
+	caller.Await("Reason:")
+	checkInvite(t, callee, "INVITE sip:0@")
 }

@@ -18,7 +18,7 @@ const (
 	maxPostDial = 25 * time.Second
 
 	// An extension is too short to be a public number with a PBX's prefix for outside lines.
-	minExtensionDigits, maxExtensionDigits = 2, 6
+	maxExtensionDigits = 6
 
 	decimalDigits = "0123456789"
 	letters       = "abcdefghijklmnopqrstuvwxyz"
@@ -117,7 +117,7 @@ func foldWidth(r rune) rune {
 // also after 0 or 9, with which most PBXs select an outside line.
 func ParseExtension(input, region string) (string, error) {
 	digits, international, ok := extractDigits(input)
-	if !ok || international || len(digits) < minExtensionDigits || len(digits) > maxExtensionDigits {
+	if !ok || international || len(digits) > maxExtensionDigits {
 		return "", ErrInvalid
 	}
 	if isEmergency(digits, region) || (digits[0] == '0' || digits[0] == '9') && isEmergency(digits[1:], region) {
@@ -201,12 +201,10 @@ func isEmergency(number, region string) bool {
 }
 
 // IsExtensionPattern reports whether a text is an extension or a star code, whose last digits may be X.
-// Two digits alone are refused, because they are more likely a country code without its plus sign.
 func IsExtensionPattern(pattern string) bool {
 	prefix := strings.TrimRight(pattern, "X")
-	isPlain := prefix == pattern && !strings.HasPrefix(pattern, "*")
-	return len(pattern) >= minExtensionDigits && len(pattern) <= maxExtensionDigits && prefix != "" &&
-		strings.Trim(strings.TrimPrefix(prefix, "*"), decimalDigits) == "" && (!isPlain || len(pattern) > 2)
+	return len(pattern) <= maxExtensionDigits && prefix != "" && pattern != "*" &&
+		strings.Trim(strings.TrimPrefix(prefix, "*"), decimalDigits) == ""
 }
 
 // ParseStarCode returns a feature code of a PBX, such as *97.

@@ -28,8 +28,8 @@ func TestSplitPostDial(t *testing.T) {
 
 func TestExtensionPatterns(t *testing.T) {
 	for pattern, want := range map[string]bool{
-		"2XXX": true, "41X": true, "5000": true, "*97": true, "*9X": true, "*8": true,
-		"44": false, "XXXX": false, "2X4X": false, "9XXXXXX": false, "": false, "*": false, "**1": false, "9*7": false,
+		"2XXX": true, "41X": true, "5000": true, "*97": true, "*9X": true, "*8": true, "44": true, "0": true,
+		"X": false, "XXXX": false, "2X4X": false, "9XXXXXX": false, "": false, "*": false, "**1": false, "9*7": false,
 	} {
 		if IsExtensionPattern(pattern) != want {
 			t.Errorf("%q: want %v", pattern, want)

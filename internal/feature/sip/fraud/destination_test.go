@@ -1,6 +1,7 @@
 package fraud
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
@@ -28,6 +29,25 @@ func TestExtensions(t *testing.T) {
 		f.dial("cho", fmt.Sprint("room", i), "2050", "")
 	}
 	f.dial("ben", "r", "2060", "blocked burstCalls")
+}
+
+func TestShortExtensions(t *testing.T) {
+	f := withUS(t, store.Policy{})
+	must.Succeed(t, f.store.PutTrunk(t.Context(), store.Trunk{Name: "paris", Address: "pbx.example.net", Region: "FR", TrunkBehavior: store.TrunkBehavior{PBX: true}}))
+	for _, number := range []string{"0", "44", "15"} {
+		route := store.Route{Name: number, Direction: store.Outbound, Number: number, Trunks: []string{"paris", "a"}}
+		if err := f.store.PutRoute(t.Context(), route); !errors.Is(err, store.ErrInvalid) {
+			t.Errorf("route %s to a carrier: %v", number, err)
+		}
+		route.Trunks = route.Trunks[:1]
+		must.Succeed(t, f.store.PutRoute(t.Context(), route))
+	}
+	for number, want := range map[string]string{"0": "", "44": "", "15": CodeEmergency, "4": CodeInvalid, "00": CodeInvalid, "+44": CodeInvalid} {
+		f.dial("ann", "r", number, want)
+	}
+	if p := must.Get(f.Authorize(t.Context(), Request{ID: "c", Number: "0"}))(t); p.Extension != "0" || p.Trunks[0].Name != "paris" {
+		t.Errorf("permit: %+v", p)
+	}
 }
 
 func TestSIPAddresses(t *testing.T) {

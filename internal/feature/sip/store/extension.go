@@ -73,7 +73,7 @@ func (e Extension) Delete(ctx context.Context, s *Store) error {
 func (e Extension) validate(current *Snapshot) error {
 	var p problems
 	_, err := dialplan.ParseExtension(e.Extension, "")
-	p.require(consistsOf(e.Extension, digits, maxNameBytes) && !errors.Is(err, dialplan.ErrInvalid),
+	p.require(len(e.Extension) >= 2 && consistsOf(e.Extension, digits, maxNameBytes) && !errors.Is(err, dialplan.ErrInvalid),
 		"extension must be 2 to 6 digits, so that it is neither a meeting code nor a public number")
 	p.require(e.User != "", "user must be the ID of a user")
 	_, err = dialplan.Parse(e.Number, "")

@@ -30,6 +30,7 @@ func TestNumbersDoNotCollide(t *testing.T) {
 		{"setup", errors.Join(s.PutPolicy(ctx, Policy{Region: "JP"}), emergency.Save(ctx, s), routeIn("500"), routeOut("3XX")), nil},
 		{"extension", save("999", "ann", "03-1234-5678"), nil},
 		{"meeting code", save("4829130563", "bob", ""), ErrInvalid},
+		{"one digit", save("2", "bob", ""), ErrInvalid},
 		{"invalid number", save("202", "bob", "110"), ErrInvalid},
 		{"second extension", save("202", "ann", ""), ErrConflict},
 		{"another user's number", save("202", "bob", "+81312345678"), ErrConflict},

@@ -232,7 +232,11 @@ func prepareRoute(r *Route, current *Snapshot) error {
 		if r.Number = strings.ToUpper(r.Number); strings.HasPrefix(r.Number, "+") {
 			p.requirePrefix("number", r.Number)
 		} else {
-			p.require(dialplan.IsExtensionPattern(r.Number), "number: %q is not an E.164 prefix such as +44, an extension of 3 to 6 digits such as 5000, or a star code or pattern of 2 to 6 keys such as *97 or 2XXX", r.Number)
+			p.require(dialplan.IsExtensionPattern(r.Number), "number: %q is not an E.164 prefix such as +44, or an extension, star code or pattern of at most 6 keys such as 5000, *97 or 2XXX", r.Number)
+			// At a carrier, such digits are its operator, or a country code without the plus sign.
+			toCarrier := slices.ContainsFunc(current.Trunks, func(t Trunk) bool { return !t.PBX && slices.Contains(r.Trunks, t.Name) })
+			p.require(!toCarrier || !consistsOf(r.Number, digits, 2),
+				"number: an extension of one or two digits needs trunks with pbx=true, and an E.164 prefix starts with +")
 		}
 		p.require(len(r.Trunks) > 0, "an outbound route needs at least one trunk")
 		p.require(r.Meeting == "" && r.Language == "" && r.Label == "" && !r.Unlisted, "meeting, language, label and unlisted apply to inbound routes only")
