@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -27,6 +28,11 @@ const (
 	maxStep = time.Second
 	// maxBacklog is the number of bytes of a track that wait for the admission.
 	maxBacklog = 4 << 20
+
+	// minGap is the step in the timestamps that counts as missing media. No AAC or MP3 frame is as long.
+	minGap = 300 * time.Millisecond
+	// Overdue audio catches up with a 20 ms frame in each catchUpInterval. catchUpSlack makes up for late timers.
+	catchUpInterval, catchUpSlack = 10 * time.Millisecond, 50 * time.Millisecond
 
 	audioTag, videoTag = 8, 9
 )
@@ -116,11 +122,15 @@ type flvTrack struct {
 	offset, last time.Duration
 	arrived      time.Time // of last
 
+	gap atomic.Pointer[timeRange] // the latest one
+
 	// A new sequence header needs a new transcoder, whose frames follow those of the previous one.
 	replaced      *atomic.Bool
 	done, earlier chan struct{} // closed when the latest transcoder has played, and the one before it
 	out           *track        // belongs to the transcoder that is playing
 }
+
+type timeRange struct{ from, to time.Duration }
 
 // rebaseTag reports whether the track's timestamps have restarted. It then takes the other track's offset if
 // that has just restarted too, which keeps them in sync.
@@ -141,6 +151,9 @@ func (t *flvTrack) rebaseTag(tag *flvTag, other *flvTrack, now time.Time) (resta
 		}
 	}
 	tag.dts, tag.pts = tag.dts+t.offset, tag.pts+t.offset
+	if tag.dts-t.last >= minGap {
+		t.gap.Store(&timeRange{t.last, tag.dts})
+	}
 	t.last, t.arrived = tag.dts, now
 	return restarted
 }
@@ -217,7 +230,9 @@ func (d *flvDemuxer) startTranscoder(t *flvTrack) error {
 			t.out, err = e.publish(codec)
 		}
 		if err == nil {
-			err = playFrames(e, t.out, transcoder, d.origin, first.pts)
+			err = t.playFrames(e.ctx, transcoder.ReadFrame, d.origin, first, func(data []byte, at time.Duration) error {
+				return t.out.write(data, uint32(at.Milliseconds()*int64(t.out.clockRate/1000)))
+			})
 		}
 		if closeErr := transcoder.Close(); !replaced.Load() || !errors.Is(err, io.EOF) {
 			e.end(fmt.Errorf("%s: %w", codec, errors.Join(err, closeErr)))
@@ -226,20 +241,36 @@ func (d *flvDemuxer) startTranscoder(t *flvTrack) error {
 	return nil
 }
 
-// playFrames publishes a transcoder's frames, each when it is due. The first has the stream's time first.
-func playFrames(e *encoder, out *track, transcoder *compose.Transcoder, origin time.Time, first time.Duration) (err error) {
-	for err == nil {
-		data, at, failure := transcoder.ReadFrame()
-		lead := time.Until(origin.Add(first + at))
-		switch {
-		case failure != nil:
-			return failure
+// playFrames publishes a transcoder's frames, each when it is due. read counts their time from the tag first.
+//
+// After a gap, much audio is overdue at once. The silence with which the transcoder fills the gap is skipped,
+// and the encoder's own audio is paced.
+func (t *flvTrack) playFrames(ctx context.Context, read func() ([]byte, time.Duration, error), origin time.Time, first flvTag,
+	write func([]byte, time.Duration) error,
+) error {
+	var earliest time.Time // for the next audio frame
+	for {
+		data, at, err := read()
+		if err != nil {
+			return err
+		}
+		at += first.pts
+		now, due := time.Now(), origin.Add(at)
+		if first.kind == audioTag {
+			if gap := t.gap.Load(); gap != nil && at > gap.from && at < gap.to && due.Before(now) {
+				continue
+			}
+			due = slices.MaxFunc([]time.Time{due, earliest, now.Add(-catchUpSlack)}, time.Time.Compare)
+			earliest = due.Add(catchUpInterval)
+		}
+		switch lead := due.Sub(now); {
 		case lead > maxLead:
 			return errors.New("the encoder sends faster than real time")
-		case !run.Sleep(e.ctx, lead):
-			return e.ctx.Err()
+		case !run.Sleep(ctx, lead):
+			return ctx.Err()
 		}
-		err = out.write(data, uint32((first+at).Milliseconds()*int64(out.clockRate/1000)))
+		if err := write(data, at); err != nil {
+			return err
+		}
 	}
-	return err
 }
