@@ -93,7 +93,7 @@ func (c *call) encodeCheckpoint() (store.Checkpoint, error) {
 		Database: c.g.cfg.Store.ID(), SavedAt: time.Now(), Record: live.CDR, Dialog: dialogState, Media: mediaState,
 		MaxDuration: c.maxDuration, Ending: live.State == stateEnding || pair != nil, Pair: pair,
 		Membership: member, SendsTones: c.line.sendsTones.Load(),
-		Name: c.party.name, Language: c.party.language, GuessGroup: c.party.guesser.group, GuessCaller: c.party.guesser.caller,
+		Name: c.pair.describeParty().Name, Language: c.party.language, GuessGroup: c.party.guesser.group, GuessCaller: c.party.guesser.caller,
 	})
 	return store.Checkpoint{ID: c.id, Body: body}, err
 }

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"encoding/json"
 	"log/slog"
 	"path/filepath"
 	"testing"
@@ -146,5 +147,17 @@ func TestNamesCrossAPBXWithoutEscapes(t *testing.T) {
 	}
 	if c.followIdentity(ua.Identity{User: "2002", Name: `Ben \"B\"`}); c.pair.describeParty().ID.Name != `Ben "B"` {
 		t.Errorf("after a transfer, the caller is named %s", c.pair.describeParty().ID.Name)
+	}
+}
+
+func TestCheckpointHasTheNameAfterATransfer(t *testing.T) {
+	c := newOfflineGateway(t).newCall(store.CDR{From: "2001"})
+	pbx := &store.Trunk{Name: "pbx", TrunkBehavior: store.TrunkBehavior{PBX: true}}
+	(&incoming{Invite: &ua.Invite{From: ua.Identity{User: "2001", Name: "Ann"}}, party: party{trunk: pbx}}).nameCaller(c)
+	c.followIdentity(ua.Identity{User: "2002", Name: "Ben"})
+	var saved checkpoint
+	must.Succeed(t, json.Unmarshal(must.Get(c.encodeCheckpoint())(t).Body, &saved))
+	if saved.Name != "Ben" {
+		t.Errorf("the next gateway would list the caller as %q", saved.Name)
 	}
 }
