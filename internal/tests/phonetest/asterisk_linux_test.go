@@ -110,7 +110,7 @@ func TestAsteriskAsInTheManual(t *testing.T) {
 	}
 	caller.Request(202, "REFER", "", "Refer-To: <sip:2002@"+address+">")
 	callee = phones["2002"].AwaitCall().Respond(200)
-	host.AwaitParticipant(t, guest.ID, "the name after the transfer", func(p wire.Participant) bool { return strings.HasSuffix(p.Name, "2002") })
+	host.AwaitParticipant(t, guest.ID, "the name after the transfer", func(p wire.Participant) bool { return p.Name == "Desk 2002" })
 	checkMeetingAudio(callee)
 	transferred := make(chan error, 1)
 	id := c.awaitLegs(1)[0].ID
