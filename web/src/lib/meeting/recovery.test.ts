@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Recovery } from './recovery';
 
 function setUp() {
@@ -85,4 +85,29 @@ test('a session that the server has given up is made anew at once', async () => 
   recovery.server('failed');
   await vi.advanceTimersByTimeAsync(120_000);
   expect(count()).toEqual([0, 1]);
+});
+
+type Symptom = (recovery: Recovery, hasStopped: () => boolean) => void;
+
+describe.each<[string, Symptom]>([
+  ['packets that are missing after a resume', (recovery, hasStopped) => recovery.suspectPath(hasStopped)],
+  ["the server's report", (recovery) => recovery.server('disconnected')],
+  ["the browser's report", (recovery) => recovery.ice('disconnected')],
+])('during a restart, %s', (_, report) => {
+  test.each([['cannot cause another if media returns', true, 1], ['can cause another if it does not', false, 2]])('%s', async (_, returns, restarts) => {
+    const { recovery, count } = setUp();
+    let hasStopped = true;
+    recovery.ice('connected');
+    recovery.networkChanged();
+    await vi.advanceTimersByTimeAsync(600);
+    report(recovery, () => hasStopped);
+    await vi.advanceTimersByTimeAsync(600);
+    if (returns) {
+      hasStopped = false;
+      recovery.ice('connected');
+      recovery.server('connected');
+    }
+    await vi.advanceTimersByTimeAsync(1000);
+    expect(count()).toEqual([restarts, 0]);
+  });
 });

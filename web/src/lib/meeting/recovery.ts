@@ -14,6 +14,7 @@ export interface RecoveryHooks {
 
 const patienceMs = 12_000; // for the first connection
 const againMs = 5_000;
+const settleMs = 2_000; // for a granted restart to bring media back
 const asksAtMost = 6;
 
 export class Recovery {
@@ -22,6 +23,8 @@ export class Recovery {
   private wasConnected = false;
   private asking = false;
   private asks = 0;
+  private grantedAt = -Infinity;
+  private serverState: MediaState | undefined;
   private timer: ReturnType<typeof setTimeout> | undefined;
   private stopped = false;
 
@@ -57,7 +60,13 @@ export class Recovery {
       this.hooks.rejoin();
       return;
     }
-    if (!this.stopped && state === 'disconnected' && this.wasConnected) this.ask();
+    this.serverState = state;
+    if (state === 'disconnected') this.suspectPath(() => this.serverState === 'disconnected');
+  }
+
+  /** Restarts ICE if `isBroken` holds. */
+  suspectPath(isBroken: () => boolean): void {
+    if (this.wasConnected) this.askIf(isBroken);
   }
 
   /** Another network: the old path may be dead though nobody has noticed. */
@@ -73,14 +82,21 @@ export class Recovery {
   private lost(): void {
     this.connected = false;
     this.hooks.media(this.wasConnected ? 'interrupted' : 'blocked');
-    this.ask();
+    this.askIf(() => !this.connected);
+  }
+
+  // One change of network has several symptoms, and a second restart would discard the checks of the first.
+  private askIf(isBroken: () => boolean): void {
+    const waitMs = this.grantedAt + settleMs - performance.now();
+    if (waitMs > 0) setTimeout(() => this.askIf(isBroken), waitMs);
+    else if (isBroken()) this.ask();
   }
 
   private ask(): void {
     if (this.asking || this.stopped) return;
     this.asking = true;
     trace('ask for ICE restart');
-    this.hooks.restart().catch(() => undefined).finally(() => {
+    this.hooks.restart().then(() => { this.grantedAt = performance.now(); }, () => undefined).finally(() => {
       this.asking = false;
       if (!this.connected) this.later(againMs);
     });

@@ -656,7 +656,7 @@ export class Room {
     this.counts.resumes++;
     // A new socket works where packets do not arrive, so the address has changed.
     const { packets, recovery } = this;
-    setTimeout(() => packets?.hasStopped && recovery?.networkChanged(), mediaGraceMs);
+    setTimeout(() => recovery?.suspectPath(() => !!packets?.hasStopped), mediaGraceMs);
     if (this.store.get().link !== 'resuming') return;
     this.store.dispatch({ type: 'link', link: 'open' });
     this.hooks.back();
