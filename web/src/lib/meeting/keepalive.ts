@@ -31,6 +31,7 @@ export class KeepaliveWatch {
   private doublings = 0;
   private changedAt = 0;
   private spare: WebSocket | null = null;
+  private keepsSocket: (() => Promise<boolean>) | undefined;
   private timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(hooks: KeepaliveHooks) {
@@ -49,6 +50,7 @@ export class KeepaliveWatch {
   /** Call for each frame. `delayMs` postpones the spare, so that a busy node's clients do not dial at once. */
   restart(delayMs: number): void {
     this.stop();
+    this.keepsSocket = undefined;
     if (this.intervalMs <= 0) return;
     this.seen = true;
     if (this.doublings > 0 && Date.now() - this.changedAt > halfLifeMs) this.adjustTolerance(-1);
@@ -62,9 +64,14 @@ export class KeepaliveWatch {
     }, this.intervalMs + toleranceMs / 2);
   }
 
-  /** Opens a spare unless a frame arrives in time. A socket with keepalives is being watched already. */
-  expectFrame(timeoutMs: number): void {
-    if (this.intervalMs > 0 || this.spare) return;
+  /**
+   * Opens a spare unless a frame arrives in time, and discards it if `keepsSocket` says so once it is
+   * open. A socket with keepalives is being watched already.
+   */
+  expectFrame(timeoutMs: number, keepsSocket?: () => Promise<boolean>): void {
+    if (this.intervalMs > 0) return;
+    this.keepsSocket = keepsSocket;
+    if (this.spare) return;
     this.stop();
     this.timer = setTimeout(() => this.openSpare(0), timeoutMs);
   }
@@ -85,11 +92,16 @@ export class KeepaliveWatch {
     const spare = this.hooks.open();
     this.spare = spare;
     this.timer = setTimeout(() => this.openSpare(attempt + 1), this.getOpenTimeout(attempt));
-    spare.addEventListener('open', () => {
-      if (this.spare !== spare) return;
-      this.spare = null;
-      this.stop();
-      this.hooks.replace(spare);
-    });
+    spare.addEventListener('open', () => void this.useSpare(spare));
+  }
+
+  private async useSpare(spare: WebSocket): Promise<void> {
+    if (this.spare !== spare) return;
+    clearTimeout(this.timer);
+    const isNeedless = this.keepsSocket && await this.keepsSocket();
+    if (this.spare !== spare) return;
+    if (isNeedless || spare.readyState !== WebSocket.OPEN) return this.stop();
+    this.spare = null;
+    this.hooks.replace(spare);
   }
 }

@@ -9,6 +9,7 @@ export class PacketWatch {
   private flow = 0;
   private arrivedAt = -Infinity;
   private stopped = false;
+  private counted = 0; // NaN while media plays
 
   /** Whether a flow has stopped, and nothing has arrived since. */
   get hasStopped(): boolean {
@@ -29,15 +30,21 @@ export class PacketWatch {
     return this.stopped = true;
   }
 
+  /** Whether packets have arrived since a flow stopped, without waiting for the next poll. */
+  async hasReturned(pc: RTCPeerConnection): Promise<boolean> {
+    const before = this.counted;
+    return await countArrivals(pc) > before || !this.stopped;
+  }
+
   /** Polls until the connection is closed. */
   async watch(pc: RTCPeerConnection, stopped: () => void): Promise<void> {
-    let [played, counted] = ['', 0];
+    let played = '';
     while (pc.signalingState !== 'closed') {
-      const before = [played, counted] as const;
+      const before = [played, this.counted] as const;
       played = pc.getReceivers().flatMap((receiver) => receiver.getSynchronizationSources?.()[0]?.rtpTimestamp ?? []).join();
       // Statistics cost much more, so they are read only while nothing plays. They include RTCP and STUN.
-      counted = played === before[0] ? await countArrivals(pc) : NaN;
-      if (this.update(played !== before[0] || counted > before[1], performance.now())) stopped();
+      this.counted = played === before[0] ? await countArrivals(pc) : NaN;
+      if (this.update(played !== before[0] || this.counted > before[1], performance.now())) stopped();
       await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
     }
   }

@@ -463,8 +463,8 @@ export class Room {
       failed: () => recovery.server('failed'),
     });
     this.recovery = recovery;
-    this.packets = new PacketWatch();
-    void this.packets.watch(peer.pc, () => signaling.checkPath());
+    const packets = this.packets = new PacketWatch();
+    void packets.watch(peer.pc, () => signaling.checkPath(() => packets.hasReturned(peer.pc)));
     this.peerNow = peer;
     this.plain = plain;
     this.stopReporting = reportWithholding(this.store, (type, fields) => signaling.request(type, fields));

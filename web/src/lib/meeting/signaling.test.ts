@@ -496,6 +496,38 @@ describe('a check of the path', () => {
     expect([FakeSocket.all.length, FakeSocket.last.request.type]).toEqual([2, 'resume']);
   });
 
+  async function openSpareAfterOutage(hasMediaReturned: boolean, meanwhile?: (signaling: Signaling) => void) {
+    const { signaling, status } = await joined();
+    signaling.checkPath(() => Promise.resolve(hasMediaReturned));
+    await vi.advanceTimersByTimeAsync(1300);
+    meanwhile?.(signaling);
+    FakeSocket.last.open();
+    await vi.advanceTimersByTimeAsync(0);
+    return status;
+  }
+
+  test('keeps the socket through an outage, although the spare opens first', async () => {
+    const status = await openSpareAfterOutage(true);
+    await vi.advanceTimersByTimeAsync(2500);
+    FakeSocket.all[0]!.answer();
+    await vi.advanceTimersByTimeAsync(5000);
+    expect([FakeSocket.all.filter((socket) => !socket.closed), status]).toEqual([[FakeSocket.all[0]], []]);
+  });
+
+  test('replaces a socket that stays silent after media has returned', async () => {
+    const status = await openSpareAfterOutage(true);
+    await vi.advanceTimersByTimeAsync(3100);
+    expect([FakeSocket.all[0]!.closed, status]).toEqual([true, ['resuming']]);
+  });
+
+  test('takes the spare while media is missing', async () => {
+    expect([await openSpareAfterOutage(false), FakeSocket.last.request.type]).toEqual([['resuming'], 'resume']);
+  });
+
+  test('takes the spare if an ICE restart needs it', async () => {
+    expect([await openSpareAfterOutage(true, (signaling) => signaling.checkPath()), FakeSocket.last.request.type]).toEqual([['resuming'], 'resume']);
+  });
+
   test('keeps a socket that answers after a stall', async () => {
     const { signaling, status } = await joined();
     signaling.checkPath();

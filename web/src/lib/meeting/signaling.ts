@@ -201,11 +201,19 @@ export class Signaling {
     this.ping(Math.min(this.extendTimeout(timeoutMs) * 2 ** this.failedProbes, this.heartbeatMs));
   }
 
-  /** Media has stopped: unless a ping is answered soon, a spare socket races the current one. */
-  checkPath(): void {
+  /**
+   * Media has stopped: unless a ping is answered soon, a spare socket races the current one. If media
+   * has returned by then, it was an outage, and the current socket only waits for TCP to retransmit.
+   */
+  checkPath(hasMediaReturned?: () => Promise<boolean>): void {
     if (this.state !== 'open') return;
     this.probe();
-    this.keepalive.expectFrame(pathCheckMs + 2 * this.roundTripMs);
+    this.keepalive.expectFrame(pathCheckMs + 2 * this.roundTripMs, hasMediaReturned && (async () => {
+      if (!await hasMediaReturned()) return false;
+      this.probeDeadline = 0; // the timeout starts again, now that a reply can arrive
+      this.probe();
+      return true;
+    }));
   }
 
   // On a slow link, replacing a socket takes longer than waiting for a retransmission.
