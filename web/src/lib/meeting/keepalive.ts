@@ -25,9 +25,10 @@ export class KeepaliveWatch {
   seen = false;
   /** The announced time between keepalives; 0 if the current socket has had none. */
   intervalMs = 0;
+  /** The shortest time that a socket has taken to open. */
+  openMs = Infinity;
 
   private readonly hooks: KeepaliveHooks;
-  private openMs = Infinity; // the shortest time that a socket has taken to open
   private doublings = 0;
   private changedAt = 0;
   private spare: WebSocket | null = null;

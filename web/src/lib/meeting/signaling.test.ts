@@ -528,6 +528,16 @@ describe('a check of the path', () => {
     expect([await openSpareAfterOutage(true, (signaling) => signaling.checkPath()), FakeSocket.last.request.type]).toEqual([['resuming'], 'resume']);
   });
 
+  test('is not delayed by an earlier reply that was late', async () => {
+    const { signaling } = await joined();
+    signaling.probe();
+    await vi.advanceTimersByTimeAsync(2000);
+    FakeSocket.last.answer();
+    signaling.checkPath();
+    await vi.advanceTimersByTimeAsync(250);
+    expect(FakeSocket.all.length).toBe(2);
+  });
+
   test('keeps a socket that answers after a stall', async () => {
     const { signaling, status } = await joined();
     signaling.checkPath();

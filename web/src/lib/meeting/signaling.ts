@@ -208,7 +208,8 @@ export class Signaling {
   checkPath(hasMediaReturned?: () => Promise<boolean>): void {
     if (this.state !== 'open') return;
     this.probe();
-    this.keepalive.expectFrame(pathCheckMs + 2 * this.roundTripMs, hasMediaReturned && (async () => {
+    const roundTripMs = Math.min(this.roundTripMs, this.keepalive.openMs / openRoundTrips); // the latest sample may span an outage
+    this.keepalive.expectFrame(pathCheckMs + 2 * roundTripMs, hasMediaReturned && (async () => {
       if (!await hasMediaReturned()) return false;
       this.probeDeadline = 0; // the timeout starts again, now that a reply can arrive
       this.probe();
