@@ -9,7 +9,7 @@ import { Button } from '../../../ui/components/button';
 import { Dialog } from '../../../ui/components/dialog';
 import { Checkbox, Field, RadioGroup } from '../../../ui/components/fields';
 import { LanguageSelect } from '../../../ui/components/header';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import { setTheme, theme } from '../../../ui/theme';
 import type { Theme } from '../../../ui/theme';
 import type { App } from '../app';
