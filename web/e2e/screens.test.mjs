@@ -577,6 +577,17 @@ test('who watches and gets nothing is told why until it comes', { timeout: 60_00
   await page.context().close()
 })
 
+test('a viewer on a slow link is told so, and keeps the last frame', { timeout: 60_000 }, async () => {
+  const page = await open(stage, 'watchSlow')
+  await page.evaluate(() => {
+    const now = performance.now.bind(performance)
+    performance.now = () => now() + 10_000 // longer than a video may be without frames
+  })
+  await page.waitForTimeout(1200)
+  assert.match(await page.innerText('.watch-stage.shows [role=status]'), /Slow connection/)
+  await page.context().close()
+})
+
 test('a blocked camera is explained, and asked for again', { timeout: 60_000 }, async () => {
   const page = await open(stage, 'denied')
   await page.waitForSelector('.problem:not([hidden])')

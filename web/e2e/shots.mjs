@@ -171,6 +171,17 @@ export const shots = {
     }),
   },
   watch: { path: broadcast, scene: { people: people(1) }, act: (page) => page.waitForFunction(() => window.sotto.state.picture) },
+  watchSlow: {
+    path: broadcast,
+    scene: { people: people(1) },
+    async act(page) {
+      await page.waitForFunction(() => window.sotto.state.picture)
+      await page.evaluate(() => { // packets arrive, and complete no frame
+        window.sotto.pc.getStats = async () => new Map([['V', { id: 'V', type: 'inbound-rtp', kind: 'video', framesDecoded: 1, packetsReceived: Math.round(performance.now()) }]])
+      })
+      await page.waitForSelector('.watch-slow')
+    },
+  },
   watchQuiet: { path: broadcast, act: watched('open') },
   watchBlocked: { path: broadcast, scene: { ice: 'failed' }, act: watched('blocked') },
   watchEnded: { path: broadcast, scene: { refuse: { [broadcast.replace('/watch/', '/whep/')]: 'room_closed' } }, act: watched('ended') },

@@ -25,6 +25,7 @@ export function Player({ viewer, state }: ViewerProps): VNode {
   useEventListener(window, 'keydown', (event: KeyboardEvent) => handleShortcut(event, viewer, stage.current));
   const needsActivation = state.blocked && live;
   const resting = state.phase === 'resting';
+  const slowNotice = state.slow && state.phase === 'open' ? t('watch.slow') : null;
   return (
     <div
       ref={stage} class={`watch-stage ${state.picture ? 'shows' : ''} ${frozen ? 'troubled' : ''} ${idle ? 'idle' : ''}`} {...activityHandlers}
@@ -35,13 +36,14 @@ export function Player({ viewer, state }: ViewerProps): VNode {
       {live && <span class="watch-mark"><i class="recording-dot" /><span>{t('watch.live')}</span></span>}
       {state.picture && state.sender && !state.blocked && <bdi class="watch-sender">{state.sender}</bdi>}
       {state.alarm && <div class="watch-alarm" role="alert"><Icon name="warning" /><span>{t(`watch.alarm.${state.alarm}`)}</span></div>}
+      {slowNotice && <div class="watch-slow"><Icon name="warning" /><span>{slowNotice}</span></div>}
       {needsActivation && <Button class="watch-sound" variant="primary" large icon="sound" action="sound-on" onClick={() => viewer.soundOn()}>{t('meeting.sound.on')}</Button>}
       <div class="watch-buttons" hidden={!live && !frozen}>
         {!needsActivation && <MuteButton viewer={viewer} state={state} />}
         {document.fullscreenEnabled && <FullscreenButton onClick={() => toggleFullscreen(stage.current)} />}
       </div>
       {/* Screen readers get the reason for a retry, without its countdown. */}
-      <span class="said" role="status" aria-live="polite">{resting ? describeRefusal(state) : interruption ?? (live ? t('watch.live') : title)}</span>
+      <span class="said" role="status" aria-live="polite">{resting ? describeRefusal(state) : interruption ?? slowNotice ?? (live ? t('watch.live') : title)}</span>
     </div>
   );
 }

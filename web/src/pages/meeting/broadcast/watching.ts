@@ -15,6 +15,7 @@ import { ViewerKeys, isViewerFragment } from '../../../lib/meeting/viewerkeys';
 import type { ViewerAlarm } from '../../../lib/meeting/viewerkeys';
 import { keepAwake } from '../../../lib/meeting/wake';
 import { Whep } from '../../../lib/meeting/whep';
+import { SlowLinkDetector } from './slowlink';
 
 /**
  * How the connection fares: on its way; still so, for no path leads there; there;
@@ -30,6 +31,7 @@ export interface WatchState {
   readonly seconds: number; // until the rest is over
   readonly picture: boolean; // comes
   readonly sound: boolean;
+  readonly slow: boolean; // the link does not carry the video
   readonly blocked: boolean; // the browser keeps the sound off until the person touches the page
   readonly muted: boolean; // by the person
   readonly language: string;
@@ -67,10 +69,11 @@ export class Watching {
   private startedAt = -Infinity;
   private timer: ReturnType<typeof setInterval> | undefined; // of a rest
   private counts = new Map<string, { n: number; at: number }>();
+  private slowLink = new SlowLinkDetector();
 
   constructor(room: string, language: Language, soundHolder: HTMLElement) {
     this.store = createStore<WatchState, Partial<WatchState>>({
-      room, phase: 'connecting', problem: '', seconds: 0, picture: false, sound: false, blocked: false, muted: false, language,
+      room, phase: 'connecting', problem: '', seconds: 0, picture: false, sound: false, slow: false, blocked: false, muted: false, language,
       encrypted: false, sender: '', alarm: '', alarms: 0,
     }, (s, change) => ({ ...s, ...change }));
     this.sinks = new AudioSinks(soundHolder, (blocked) => this.set({ blocked }));
@@ -168,7 +171,8 @@ export class Watching {
     this.session?.end();
     this.session = null;
     this.counts.clear();
-    this.set({ picture: false, sound: false });
+    this.slowLink = new SlowLinkDetector();
+    this.set({ picture: false, sound: false, slow: false });
   }
 
   networkChanged(): void {
@@ -250,16 +254,24 @@ export class Watching {
     if (!stats || this.session !== session) return;
     const now = performance.now();
     const last = { video: -Infinity, audio: -Infinity };
+    const video = { packetsReceived: 0, packetsLost: 0, framesDecoded: 0 };
     for (const s of stats.values() as Iterable<RTCInboundRtpStreamStats>) {
       if (s.type !== 'inbound-rtp') continue;
       const kind = s.kind === 'video' ? 'video' : 'audio';
-      const n = (kind === 'video' ? s.framesDecoded : s.packetsReceived) ?? 0;
-      const before = this.counts.get(s.id);
-      const at = before && before.n === n ? before.at : n > 0 ? now : -Infinity;
-      this.counts.set(s.id, { n, at });
-      last[kind] = Math.max(last[kind], at);
+      last[kind] = Math.max(last[kind], this.findLastChange(s.id, (kind === 'video' ? s.framesDecoded : s.packetsReceived) ?? 0, now));
+      if (kind === 'video') for (const name of ['packetsReceived', 'packetsLost', 'framesDecoded'] as const) video[name] += s[name] ?? 0;
     }
+    const lastPacket = this.findLastChange('video packets', video.packetsReceived, now);
+    const slow = this.slowLink.update(video, now) && !this.state.alarm; // frames that cannot be decrypted are not decoded either
+    if (slow) last.video = Math.max(last.video, lastPacket); // the last frame stays while the next one arrives
     const patience = now - Math.max(last.video, last.audio) < quietMs / 2 ? quietMs : stillMs;
-    this.set({ picture: now - last.video < patience && this.video.videoWidth > 0, sound: now - last.audio < patience });
+    this.set({ picture: now - last.video < patience && this.video.videoWidth > 0, sound: now - last.audio < patience, slow });
+  }
+
+  private findLastChange(counter: string, n: number, now: number): number {
+    const before = this.counts.get(counter);
+    const at = before && before.n === n ? before.at : n > 0 ? now : -Infinity;
+    this.counts.set(counter, { n, at });
+    return at;
   }
 }

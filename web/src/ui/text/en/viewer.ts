@@ -5,6 +5,7 @@ export default {
   'watch.quiet.title': 'Waiting for audio and video',
   'watch.quiet.text': 'Keep this page open. Playback starts automatically.',
   'watch.voice': 'Audio only',
+  'watch.slow': 'Slow connection: the video may lag',
   'watch.restarting': 'Connection lost. Reconnecting…',
   'watch.unreachable': 'Cannot reach the server. Retrying…',
   'watch.renewing': 'Reconnecting…',

@@ -7,6 +7,7 @@ export default {
   'watch.quiet.title': '映像と音声を待っています',
   'watch.quiet.text': 'このままお待ちください。自動的に始まります。',
   'watch.voice': '音声のみの配信です',
+  'watch.slow': '回線が遅く、映像が遅れています',
   'watch.restarting': '接続が切れました。再接続しています…',
   'watch.unreachable': 'サーバーに接続できません。再試行しています…',
   'watch.renewing': '再接続しています…',
