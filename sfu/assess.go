@@ -113,14 +113,26 @@ func (e *endpoint) measure(now int64, scores *scores) {
 			continue
 		}
 		s.quality.latest.startInterval(now, s.leg.Stats().Octets)
-		if x, ok := sampleReceived(s.kind, &s.quality.last, &h); ok {
-			score := x.Score()
-			s.quality.meter.Add(score)
-			s.quality.latest.setSample(x, score)
+		if score, ok := s.quality.scoreInterval(s.kind, &h); ok {
 			scores.add(s.kind, inSlot, score)
 		}
-		s.quality.last = h
 	}
+}
+
+// scoreInterval grades the interval that ends with h. It returns false if nothing was to be sent.
+func (r *received) scoreInterval(k Kind, h *forward.LegHealth) (score float64, ok bool) {
+	x, ok := sampleReceived(k, &r.last, h)
+	delay := max(r.last.ScreenDelay, h.ScreenDelay)
+	if r.last = *h; !ok {
+		return 0, false
+	}
+	if r.meter.Grade() == quality.Poor && delay > recentScreenDelay {
+		x.Stalled = 1
+	}
+	score = x.Score()
+	r.meter.Add(score)
+	r.latest.setSample(x, score)
+	return score, true
 }
 
 // sampleSent is what the node knows of a publication since the last time; false where it cannot be compared.
@@ -146,8 +158,12 @@ func sampleSent(source Source, last, h *forward.TrackHealth) (quality.Sample, bo
 	return s, true
 }
 
-// staleScreenDelay is the delay beyond which a shared screen counts as stalled.
-const staleScreenDelay = int64(3 * time.Second)
+// A shared screen counts as stalled beyond staleScreenDelay, and while its grade is poor, beyond recentScreenDelay.
+// On a slow link the delay restarts from zero at each skip to a key frame, although the viewer has not caught up.
+const (
+	staleScreenDelay  = int64(3 * time.Second)
+	recentScreenDelay = int64(time.Second)
+)
 
 // sampleReceived is what the node knows of a slot since the last time; false where nothing was to be sent.
 func sampleReceived(k Kind, last, h *forward.LegHealth) (quality.Sample, bool) {
