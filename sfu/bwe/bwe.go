@@ -89,6 +89,7 @@ type Estimator struct {
 	stall       stallDetector
 	local       localQueue
 	review      holdReview
+	share       shareReview
 
 	shaper shaperDetector
 

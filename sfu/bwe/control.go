@@ -372,6 +372,10 @@ func (e *Estimator) judgeRival(now, low, th int64) {
 		if now-c.emptyAt > 2*second || low > hopeless {
 			c.rivalry = false
 		}
+		if acked := e.acked.rate(e.clock, 450_000); e.share.refuteRival(e.sent.rate(now/1000, 475_000), acked, now) {
+			c.rivalry, c.clearAt, c.series, c.proven = false, now, acked, acked
+			e.set(min(e.target, backoff*acked))
+		}
 		return
 	}
 	c.proven += (e.acked.rate(e.clock, 450_000) - c.proven) * float64(e.interval) / float64(provenMemory)
@@ -395,6 +399,7 @@ func (e *Estimator) meetRival(now int64) {
 	c := &e.ctl
 	c.held, c.rivalry = false, true
 	c.emptyAt, c.lostAt, c.grewAt = now, now, now
+	e.share = shareReview{since: now}
 	c.doubt, c.silent = false, false
 	e.set(max(e.target, min(0.6*c.series, 1.5*e.acked.rate(e.clock, 450_000)+100_000), e.findFloor(now)))
 }

@@ -227,6 +227,27 @@ func TestScreenOnALinkBelowItsBitrate(t *testing.T) {
 	}
 }
 
+// A sudden drop in capacity can look like a competing flow, and a screen always has enough to send to keep the queue full.
+func TestScreenDoesNotCompeteWithItself(t *testing.T) {
+	for _, c := range []struct {
+		rate float64
+		seed uint64
+	}{{250, 1}, {350, 1}, {350, 2}, {350, 4}} {
+		n := newNetwork(t, c.seed, (1+24*int64(c.seed%2))*ms)
+		n.addScreen(20_000, func() bool { return true })
+		n.addCamera()
+		n.setLink(newBottleneck(1000, 250))
+		n.play(10*sec + int64(c.seed)*170*ms)
+		n.setLink(newBottleneck(c.rate, 250+150*float64(c.seed%2)))
+		n.play(15 * sec)
+		if o := n.measure(30 * sec); o.dropped > 0.02 || o.delay > 220*ms {
+			t.Errorf("%+v: the queue stays full: %v", c, o)
+		} else {
+			t.Log(c, o)
+		}
+	}
+}
+
 // A browser delays speech to match the video of the same MediaStream, if both have sender reports with a time.
 func TestLateScreenIsNotSynchronized(t *testing.T) {
 	for rate, synchronized := range map[float64]bool{20_000: true, 400: false} {
