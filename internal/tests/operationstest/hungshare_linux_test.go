@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -44,6 +45,9 @@ func TestServerStartsWhileItsShareHangs(t *testing.T) {
 			return err
 		})
 		must.Succeed(t, server.Stop())
+	}
+	if out, err := lab.RunCombined(t, "config", "check", dir+"/sotto.toml"); err != nil || !strings.Contains(out, "backup.to") {
+		t.Errorf("config check: %v\n%s", err, out)
 	}
 }
 

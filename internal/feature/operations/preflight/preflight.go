@@ -46,6 +46,9 @@ func Check(report *config.Report, dir string, tests ...Test) {
 	for _, test := range tests {
 		p.check(test.Run, test.Keys...)
 	}
+	if dir != "" {
+		p.checkBackupDestinations() // last, because a thread that hangs on a share keeps the tests from switching the user
+	}
 }
 
 // CheckRelay is [Check] for a process that serves only TURN.
@@ -110,6 +113,9 @@ func (p preflight) checkDirectories() {
 	if p.cfg.Recording.Enabled {
 		p.check(func() error { return checkWritable(datadir.Recordings(p.dir, p.cfg.Recording.Directory)) }, "recording.directory", "server.data_dir")
 	}
+}
+
+func (p preflight) checkBackupDestinations() {
 	for _, to := range p.cfg.Backup.To {
 		if !filepath.IsAbs(to) {
 			continue
