@@ -79,16 +79,39 @@ func (c *configuration) adaptToMachine(m machineSettings, out io.Writer) error {
 	return nil
 }
 
-// replaceDataDir makes a configuration that names a data directory name the one of the restore, if there is one.
-func (c *configuration) replaceDataDir(dir string) {
-	const key = "server.data_dir"
+// replaceDataDir makes the configuration name the data directory of the restore, and moves the recordings'
+// directory with it. It warns of other paths into the former one, whose files a restore does not write.
+func (c *configuration) replaceDataDir(dir string, out io.Writer) error {
 	saved, err := tomledit.Parse(c.Document.Content)
-	if dir == "" || err != nil || saved.Get(key) == nil {
-		return
+	if err != nil {
+		return nil // the restore warns that the configuration does not name the directory
 	}
-	if dir, err = filepath.Abs(dir); err == nil && saved.Get(key) != dir && saved.Set(key, dir) == nil {
-		c.Document.Content = saved.Bytes()
+	if dir, err = filepath.Abs(dir); err != nil {
+		return err
 	}
+	configured, _ := saved.Get("server.data_dir").(string)
+	former, _ := config.ResolveDataDir(configured, os.Getenv, os.Geteuid()) // empty without a home directory
+	if former == dir {
+		return nil
+	}
+	if err := saved.Set("server.data_dir", dir); err != nil {
+		return err
+	}
+	for key, value := range saved.All() {
+		path, _ := value.(string)
+		rest, isInside := strings.CutPrefix(path, former+"/")
+		switch {
+		case !isInside || former == "" || key == "server.data_dir":
+		case key == "recording.directory":
+			if err := saved.Set(key, filepath.Join(dir, rest)); err != nil {
+				return err
+			}
+		default:
+			fmt.Fprintf(out, "warning: %s = %s is in the former data directory\n", key, path)
+		}
+	}
+	c.Document.Content = saved.Bytes()
+	return nil
 }
 
 // namesDataDir reports whether a server would use a directory without being given it on the command line.

@@ -56,3 +56,21 @@ public_addresses = ["198.19.0.1", "stun:stun.example.org"]
 		expect(out.String(), c.output != nil, "warning")
 	}
 }
+
+func TestRestoredConfigurationNamesTheNewDataDirectory(t *testing.T) {
+	for _, c := range []struct{ saved, recordings, warning string }{
+		{"", "", ""},
+		{"server.data_dir = '/old'\nrecording.directory = '/old/videos'", "/new/videos", ""},
+		{"server.data_dir = '/old'\nrecording.directory = '/older/videos'", "/older/videos", ""},
+		{"server.data_dir = '/old'\ntls.cert_file = '/old/cert.pem'", "", "warning: tls.cert_file = /old/cert.pem is in the former data directory\n"},
+	} {
+		var out strings.Builder
+		restored := configuration{Document: savedFile{Content: []byte(c.saved)}}
+		must.Succeed(t, restored.replaceDataDir("/new", &out))
+		document := must.Get(tomledit.Parse(restored.Document.Content))(t)
+		recordings, _ := document.Get("recording.directory").(string)
+		if document.Get("server.data_dir") != "/new" || recordings != c.recordings || out.String() != c.warning {
+			t.Errorf("%q became:\n%s\n%s", c.saved, restored.Document.Content, &out)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -195,7 +196,11 @@ func (c RecoverConfig) installConfiguration(ctx context.Context, out io.Writer) 
 			return nil, err
 		}
 	}
-	saved.replaceDataDir(c.DataDir)
+	if c.DataDir != "" && !bytes.Equal(current, saved.Document.Content) { // the original's own file stays as it is
+		if err := saved.replaceDataDir(c.DataDir, out); err != nil {
+			return nil, fmt.Errorf("set server.data_dir: %w", err)
+		}
+	}
 	return saved.Omitted, saved.install(file, c.Force, out)
 }
 

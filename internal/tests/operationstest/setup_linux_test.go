@@ -52,6 +52,10 @@ func TestSetupWithoutSystemd(t *testing.T) {
 	if text := string(must.Get(os.ReadFile(dir + "/moved/sotto.toml"))(t)); !strings.Contains(text, dir+"/moved/data") || strings.Contains(moved, "does not name") {
 		t.Errorf("a restore into another directory leaves this configuration:\n%s\n%s", text, moved)
 	}
+	beside := must.Get(lab.RunCombined(t, "restore", config, "--data", dir+"/beside", "--force", "--kit", lab.WriteFile(t, "kit", kit)))(t)
+	if strings.Contains(beside, "differs from the backup") || !strings.Contains(beside, "does not name "+dir+"/beside") {
+		t.Errorf("a restore beside the original, with its configuration:\n%s", beside)
+	}
 
 	invitation := must.Get(url.ParseQuery(link[1]))(t)
 	root := sha256.Sum256(must.Get(certfile.Load(datadir.Identity(dir+"/data") + "/certificate.pem"))(t)[0])
