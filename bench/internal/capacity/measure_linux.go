@@ -61,24 +61,24 @@ func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ 
 		Size: c.Size, Cameras: min(c.Cameras, c.Size), Transport: c.Transport, Rate: c.Rate,
 	}
 	err = r.raiseLoad(ctx)
-	switch _, refused := errors.AsType[*wire.Error](err); {
+	switch refusal, refused := errors.AsType[*wire.Error](err); {
 	case err == nil:
 	case len(out.Steps) == 0:
 		return nil, err
 	case ctx.Err() != nil:
 		out.Limit, out.Reason = limitInterrupted, "the run was interrupted"
 	case refused:
-		out.Limit, out.Reason = limitRefused, "the server refused more ("+err.Error()+")"
+		out.Limit, out.Reason = limitRefused, "the server refused more ("+refusal.Message+")"
 	case errors.Is(err, syscall.EMFILE):
 		out.Limit, out.Reason = limitGenerator, "the load generator ran out of file descriptors"
 	default:
 		out.Limit, out.Reason = limitFailure, err.Error()
 	}
 	out.Encrypted = r.participants[0].session.IsEncrypted()
-	if out.Cores > 0 && !r.target.SharesCores {
-		out.PerCore = float64(out.Participants) / float64(out.Cores)
+	if out.Resource = out.findResource(); !r.target.SharesCores {
+		out.PerCore = out.divideByCores()
 	}
-	if out.Resource = out.findResource(); c.Failover && out.Participants > 0 && ctx.Err() == nil {
+	if c.Failover && out.Participants > 0 && ctx.Err() == nil {
 		if out.Failover, err = r.measureFailover(ctx); err != nil {
 			return nil, fmt.Errorf("failover with %d participants: %w", out.Participants, err)
 		}

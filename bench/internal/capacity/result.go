@@ -139,6 +139,14 @@ func (r *result) findResource() string {
 	return ""
 }
 
+// divideByCores returns the participants per core, or 0 if the cores are unknown or the uplink was the limit.
+func (r *result) divideByCores() float64 {
+	if r.Cores == 0 || r.Resource == "uplink" {
+		return 0
+	}
+	return float64(r.Participants) / float64(r.Cores)
+}
+
 func formatShare(share float64) string { return fmt.Sprintf("%.1f %%", 100*min(1, share)) }
 
 var columns = []string{"participants", "Mbit/s", "audio", "video", "delay p99", "server CPU", "generator CPU", "joins/s"}
@@ -168,7 +176,7 @@ func (r *result) listFigures() []report.Figure {
 		bound = "at least "
 	}
 	figures := []report.Figure{{Name: "Participants at full quality", Value: fmt.Sprint(bound, r.Participants), Main: true}}
-	if r.PerCore > 0 && r.Resource != "uplink" {
+	if r.PerCore > 0 {
 		figures = append(figures,
 			report.Figure{Name: "Server cores", Value: fmt.Sprint(r.Cores), Main: true},
 			report.Figure{Name: "Participants per core", Value: fmt.Sprintf("%s%.0f", bound, r.PerCore), Main: true})
@@ -197,7 +205,11 @@ func (r *result) listSummary() []string {
 		"The run ended because " + r.Reason + ".",
 	}
 	if n := len(r.Steps); n > 0 && r.Resource != "" && r.Resource != resourceGenerator {
-		lines = append(lines, fmt.Sprintf("The server's %s ran out: %s was in use in the last step.", r.Resource, formatShare(r.Steps[n-1].ResourceUsed)))
+		used := formatShare(r.Steps[n-1].ResourceUsed) + " was in use in the last step"
+		if r.Resource == "uplink" {
+			used += ", with the packet headers that the table leaves out"
+		}
+		lines = append(lines, fmt.Sprintf("The server's %s ran out: %s. Overload protection begins at 80 %%.", r.Resource, used))
 	} else if n > 0 && r.Cores > 0 && (r.Limit == limitQuality || r.Limit == limitRefused) {
 		lines = append(lines, "The server had CPU time and uplink to spare in the last step. Check the network and the limits in [media] and [turn], such as max_participants and the quotas, or lower --rate.")
 	}

@@ -40,8 +40,9 @@ func TestResourceIsNamed(t *testing.T) {
 		{limitQuality, step{Resource: "CPU", ResourceUsed: 0.2}, "had CPU time and uplink to spare", true},
 		{limitGenerator, step{Resource: "CPU", ResourceUsed: 0.7}, "The load generator was the limit", true},
 	} {
-		r := result{Participants: 10, Cores: 3, PerCore: 3.3, Limit: c.limit, Steps: []step{c.last}}
+		r := result{Participants: 10, Cores: 3, Limit: c.limit, Steps: []step{c.last}}
 		r.Resource = r.findResource()
+		r.PerCore = r.divideByCores()
 		if text := r.Text(); !strings.Contains(text, c.want) || strings.Contains(text, "Participants per core") != c.perCore {
 			t.Errorf("want %q:\n%s", c.want, text)
 		}
