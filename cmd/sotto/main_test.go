@@ -39,7 +39,7 @@ func TestUsage(t *testing.T) {
 		{[]string{"-help"}, 0, "doctor", ""},
 		{[]string{"ctl", "participants", "remove", "--help"}, 0, "<participant>", ""},
 		{[]string{"version"}, 0, "sotto " + version, ""},
-		{[]string{}, 2, "", "--help"},
+		{[]string{}, 2, "", "Get started:"},
 		{[]string{"sing"}, 2, "", "unexpected argument sing"},
 		{[]string{"serve", "-port", "1"}, 2, "", "unknown flag --port"},
 		{[]string{"serve", "extra"}, 2, "", "unexpected argument"},

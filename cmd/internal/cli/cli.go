@@ -64,6 +64,11 @@ func Main(execute func(args []string, env Environment) int) {
 // Execute runs one command line and returns the exit code: 0 for success, 1 for failure and 2 for
 // a usage error.
 func (p Program) Execute(args []string, env Environment) (code int) {
+	if len(args) == 0 {
+		env.Out = env.Err
+		p.Execute([]string{"--help"}, env)
+		return 2
+	}
 	type exit struct{ code int }
 	defer func() { // --help exits from within the parser
 		if r := recover(); r != nil {
