@@ -85,6 +85,15 @@ func TestAsteriskAsInTheManual(t *testing.T) {
 	checkInvite(t, callee, "INVITE sip:911@", "From: <sip:"+dialInNumber+"@")
 	c.talkAndHangUp(caller, callee)
 
+	t.Log("the crisis line")
+	caller, callee = c.connect(dana, "988", phones["carrier"])
+	checkInvite(t, callee, "INVITE sip:988@", "<sip:"+dialInNumber+"@")
+	c.talkAndHangUp(caller, callee)
+
+	t.Log("unassigned extensions")
+	phones["2001"].Dial("399").Await("SIP/2.0 404")
+	dana.Dial("2999").Await("SIP/2.0 404")
+
 	t.Log("a call into an encrypted meeting, with a hold and two transfers")
 	meeting, host := joinRequiredMeeting(t, c.Appliance)
 	caller = phones["2001"].Dial("8000")
