@@ -42,6 +42,9 @@ func TestShortExtensions(t *testing.T) {
 		route.Trunks = route.Trunks[:1]
 		must.Succeed(t, f.store.PutRoute(t.Context(), route))
 	}
+	if err := f.store.PutTrunk(t.Context(), store.Trunk{Name: "paris", Address: "pbx.example.net", Region: "FR"}); !errors.Is(err, store.ErrConflict) {
+		t.Errorf("the PBX becomes a carrier: %v", err)
+	}
 	for number, want := range map[string]string{"0": "", "44": "", "15": CodeEmergency, "4": CodeInvalid, "00": CodeInvalid, "+44": CodeInvalid} {
 		f.dial("ann", "r", number, want)
 	}

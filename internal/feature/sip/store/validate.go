@@ -200,6 +200,9 @@ func checkTrunkConflicts(t Trunk, current *Snapshot) error {
 		if t.Address == "" && r.Direction == Outbound && slices.Contains(r.Trunks, t.Name) {
 			return conflictf("outbound route %q needs the address of trunk %q", r.Name, t.Name)
 		}
+		if !t.PBX && r.Direction == Outbound && slices.Contains(r.Trunks, t.Name) && consistsOf(r.Number, digits, 2) {
+			return conflictf("outbound route %q has one or two digits, so trunk %q needs pbx=true", r.Name, t.Name)
+		}
 	}
 	if t.Address == "" && slices.Contains(current.Calling.EmergencyTrunks, t.Name) {
 		return conflictf("emergency calls need the address of trunk %q", t.Name)
