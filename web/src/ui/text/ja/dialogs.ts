@@ -88,7 +88,7 @@ export default {
   'settings.keys': 'キーボードショートカット',
   'settings.keys.use': '単独キーのショートカット',
   'key.mic': 'ミュートの切り替え',
-  'key.talk': '押している間ミュート解除',
+  'key.talk': '押している間だけミュート解除',
   'key.space': 'スペース',
   'key.esc': 'Esc',
   'key.camera': 'カメラのオン・オフ',
