@@ -22,7 +22,7 @@ function runFile(file) {
 }
 
 const files = process.argv.slice(2).map((file) => basename(file))
-if (files.length === 0) {
+if (files.length === 0 || files.some((file) => file.startsWith('-'))) { // with only a flag, Node.js would run every file
   console.error('usage: node run.mjs FILE...\n`make e2e` runs every file.')
   process.exit(2)
 }
