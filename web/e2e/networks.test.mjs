@@ -76,6 +76,43 @@ test('a slow viewer gets a sharp screen, and is told when it is stale', { timeou
   await viewer.page.waitForSelector('.tile-away', { state: 'detached', timeout: 60_000 })
 })
 
+test('the viewer page tells a link that is too slow for the video from a broadcast without video', { timeout }, async (t) => {
+  await lab.access.shape(good)
+  const ann = await lab.near.person('Ann', `${lab.server.url}/`, { tone: 523, hue: 200 })
+  t.after(() => ann.close())
+  const { room, hostToken } = await ann.do(async () => {
+    const meeting = await (await fetch('/api/v1/meetings', { method: 'POST' })).json()
+    const canvas = Object.assign(document.createElement('canvas'), { width: 320, height: 180 })
+    const noise = new ImageData(128, 128) // fills the encoder's bitrate
+    setInterval(() => canvas.getContext('2d').putImageData((crypto.getRandomValues(noise.data), noise), 0, 0), 66)
+    const pc = new RTCPeerConnection({ bundlePolicy: 'max-bundle' })
+    pc.addTransceiver((await navigator.mediaDevices.getUserMedia({ audio: true })).getTracks()[0], { direction: 'sendonly' })
+    window.camera = pc.addTransceiver(canvas.captureStream().getTracks()[0], { direction: 'sendonly' }).sender
+    await pc.setLocalDescription()
+    const headers = { authorization: `Bearer ${meeting.hostToken}`, 'content-type': 'application/sdp' }
+    const response = await fetch(`/whip/${meeting.room}`, { method: 'POST', headers, body: pc.localDescription.sdp })
+    await pc.setRemoteDescription({ type: 'answer', sdp: await response.text() })
+    return meeting
+  })
+  const slow = { ...good, Rates: [150], Buffer: 4000 }
+  await lab.access.shape(slow)
+  const viewer = await lab.far.person('Bob', `${lab.remote.url}/watch/${room}?lang=en#${hostToken}`, {})
+  t.after(() => viewer.close())
+  const expectNotice = async (seconds) => {
+    await viewer.meets('main', 'Slow connection')
+    for (let i = 0; i < seconds; i++, await sleep(1000)) assert.match(await viewer.page.innerText('main'), /Slow connection/, `after ${i} s`)
+  }
+  await expectNotice(25)
+  mkdirSync(pictures, { recursive: true })
+  await viewer.page.screenshot({ path: join(pictures, 'watch-paused.png') })
+  await lab.access.shape(good)
+  await until('the video plays without the notice', () => viewer.do(() => window.sotto.state.picture && !window.sotto.state.slow), 60_000)
+  await ann.do(() => window.camera.replaceTrack(null))
+  await viewer.meets('.watch-face', 'Audio only')
+  await sleep(8000)
+  assert.match(await viewer.page.innerText('.watch-face'), /Audio only/)
+})
+
 test('a sender that lacks CPU time is seen at its whole reduced size', { timeout }, async (t) => {
   const starved = await chromium({ more: ['--force-fieldtrials=WebRTC-ForceSimulatedOveruseIntervalMs/1-1000000-1/'] })
   t.after(() => starved.close())

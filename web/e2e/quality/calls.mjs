@@ -48,7 +48,7 @@ export async function startLab() {
   }
 
   return {
-    server, access, near, openRoom,
+    server, access, near, far, remote, openRoom,
     async call(way, options) {
       const call = await (way === 'sotto' ? callThroughSotto : callDirectly)(options)
       if (!options.inFirefox) await until('the video', () => call.viewer.do((selector) => document.querySelector(selector)?.videoWidth, call.selector))

@@ -25,18 +25,18 @@ export function Player({ viewer, state }: ViewerProps): VNode {
   useEventListener(window, 'keydown', (event: KeyboardEvent) => handleShortcut(event, viewer, stage.current));
   const needsActivation = state.blocked && live;
   const resting = state.phase === 'resting';
-  const slowNotice = state.slow && state.phase === 'open' ? t('watch.slow') : null;
+  const slowNotice = state.slow && state.phase === 'open' ? t(state.picture ? 'watch.slow' : 'watch.slow.title') : null;
   return (
     <div
       ref={stage} class={`watch-stage ${state.picture ? 'shows' : ''} ${frozen ? 'troubled' : ''} ${idle ? 'idle' : ''}`} {...activityHandlers}
       onDblClick={(event) => (event.target as Element).closest('button') ?? toggleFullscreen(stage.current)}
     >
-      {!state.picture && !frozen && <div class={live ? 'watch-face voice' : 'watch-face'}><Logo />{!interruption && <><h2>{title}</h2><p>{text}</p></>}</div>}
+      {!state.picture && !frozen && <div class={live && !state.slow ? 'watch-face voice' : 'watch-face'}><Logo />{!interruption && <><h2>{title}</h2><p>{text}</p></>}</div>}
       {interruption && <div class={`banner watch-banner ${resting ? 'resting' : ''}`}><i class="spinner" /><span>{interruption}</span></div>}
       {live && <span class="watch-mark"><i class="recording-dot" /><span>{t('watch.live')}</span></span>}
       {state.picture && state.sender && !state.blocked && <bdi class="watch-sender">{state.sender}</bdi>}
       {state.alarm && <div class="watch-alarm" role="alert"><Icon name="warning" /><span>{t(`watch.alarm.${state.alarm}`)}</span></div>}
-      {slowNotice && <div class="watch-slow"><Icon name="warning" /><span>{slowNotice}</span></div>}
+      {slowNotice && state.picture && <div class="watch-slow"><Icon name="warning" /><span>{slowNotice}</span></div>}
       {needsActivation && <Button class="watch-sound" variant="primary" large icon="sound" action="sound-on" onClick={() => viewer.soundOn()}>{t('meeting.sound.on')}</Button>}
       <div class="watch-buttons" hidden={!live && !frozen}>
         {!needsActivation && <MuteButton viewer={viewer} state={state} />}
@@ -90,6 +90,7 @@ function usePlaybackStatus(state: WatchState) {
 
 function explainMissingVideo(state: WatchState): { title: string; text?: string } {
   if (state.phase === 'connecting') return { title: t('watch.connecting') };
+  if (state.slow) return { title: t('watch.slow.title'), text: t('watch.slow.text') };
   if (isLive(state)) return { title: t('watch.voice') };
   return { title: t('watch.quiet.title'), text: t('watch.quiet.text') };
 }

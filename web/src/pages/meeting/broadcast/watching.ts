@@ -263,7 +263,7 @@ export class Watching {
     }
     const lastPacket = this.findLastChange('video packets', video.packetsReceived, now);
     const slow = this.slowLink.update(video, now) && !this.state.alarm; // frames that cannot be decrypted are not decoded either
-    if (slow) last.video = Math.max(last.video, lastPacket); // the last frame stays while the next one arrives
+    if (slow && this.state.picture) last.video = Math.max(last.video, lastPacket); // the last frame stays while the next one arrives
     const patience = now - Math.max(last.video, last.audio) < quietMs / 2 ? quietMs : stillMs;
     this.set({ picture: now - last.video < patience && this.video.videoWidth > 0, sound: now - last.audio < patience, slow });
   }

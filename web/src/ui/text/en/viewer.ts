@@ -6,6 +6,8 @@ export default {
   'watch.quiet.text': 'Keep this page open. Playback starts automatically.',
   'watch.voice': 'Audio only',
   'watch.slow': 'Slow connection: the video may lag',
+  'watch.slow.title': 'Slow connection',
+  'watch.slow.text': 'The video will play when your connection improves.',
   'watch.restarting': 'Connection lost. Reconnecting…',
   'watch.unreachable': 'Cannot reach the server. Retrying…',
   'watch.renewing': 'Reconnecting…',

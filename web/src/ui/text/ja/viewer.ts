@@ -8,6 +8,8 @@ export default {
   'watch.quiet.text': 'このままお待ちください。自動的に始まります。',
   'watch.voice': '音声のみの配信です',
   'watch.slow': '回線が遅く、映像が遅れています',
+  'watch.slow.title': '回線が遅くなっています',
+  'watch.slow.text': '回線が回復すると、映像が表示されます。',
   'watch.restarting': '接続が切れました。再接続しています…',
   'watch.unreachable': 'サーバーに接続できません。再試行しています…',
   'watch.renewing': '再接続しています…',
