@@ -6,7 +6,7 @@ export default {
   'watch.connecting': '接続しています…',
   'watch.quiet.title': '映像と音声を待っています',
   'watch.quiet.text': 'このままお待ちください。自動的に始まります。',
-  'watch.voice': '音声のみの配信です',
+  'watch.voice': '音声のみ再生しています',
   'watch.slow': '回線が遅く、映像が遅れています',
   'watch.slow.title': '回線が遅くなっています',
   'watch.slow.text': '回線が回復すると、映像が表示されます。',
