@@ -9590,11 +9590,12 @@ var Cv = 200, wv = 6, Tv = 2e4, Ev = [
 ], Dv = 6e3, Ov = class {
 	seen = !1;
 	intervalMs = 0;
-	hooks;
 	openMs = Infinity;
+	hooks;
 	doublings = 0;
 	changedAt = 0;
 	spare = null;
+	keepsSocket;
 	timer;
 	constructor(e) {
 		this.hooks = e;
@@ -9606,14 +9607,14 @@ var Cv = 200, wv = 6, Tv = 2e4, Ev = [
 		return Math.min((Ev[e] ?? Infinity) + 2 * this.openMs, Dv);
 	}
 	restart(e) {
-		this.stop(), this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > Tv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
+		this.stop(), this.keepsSocket = void 0, this.intervalMs <= 0 || (this.seen = !0, this.doublings > 0 && Date.now() - this.changedAt > Tv && this.adjustTolerance(-1), this.timer = setTimeout(() => {
 			this.timer = setTimeout(() => {
 				E("keepalive overdue"), this.adjustTolerance(1), this.openSpare(0);
 			}, Cv * 2 ** this.doublings - Cv / 2 + e);
 		}, this.intervalMs + Cv / 2));
 	}
-	expectFrame(e) {
-		this.intervalMs > 0 || this.spare || (this.stop(), this.timer = setTimeout(() => this.openSpare(0), e));
+	expectFrame(e, t) {
+		this.intervalMs > 0 || (this.keepsSocket = t, this.spare || (this.stop(), this.timer = setTimeout(() => this.openSpare(0), e)));
 	}
 	stop() {
 		clearTimeout(this.timer), this.spare?.close(1e3), this.spare = null;
@@ -9624,9 +9625,16 @@ var Cv = 200, wv = 6, Tv = 2e4, Ev = [
 	openSpare(e) {
 		this.stop();
 		let t = this.hooks.open();
-		this.spare = t, this.timer = setTimeout(() => this.openSpare(e + 1), this.getOpenTimeout(e)), t.addEventListener("open", () => {
-			this.spare === t && (this.spare = null, this.stop(), this.hooks.replace(t));
-		});
+		this.spare = t, this.timer = setTimeout(() => this.openSpare(e + 1), this.getOpenTimeout(e)), t.addEventListener("open", () => void this.useSpare(t));
+	}
+	async useSpare(e) {
+		if (this.spare !== e) return;
+		clearTimeout(this.timer);
+		let t = this.keepsSocket && await this.keepsSocket();
+		if (this.spare === e) {
+			if (t || e.readyState !== WebSocket.OPEN) return this.stop();
+			this.spare = null, this.hooks.replace(e);
+		}
 	}
 }, kv = /* @__PURE__ */ new Map([
 	[fu.takenOver, "replaced"],
@@ -9746,8 +9754,11 @@ var Yv = class {
 	probe(e = Fv) {
 		this.ping(Math.min(this.extendTimeout(e) * 2 ** this.failedProbes, this.heartbeatMs));
 	}
-	checkPath() {
-		this.state === "open" && (this.probe(), this.keepalive.expectFrame(Iv + 2 * this.roundTripMs));
+	checkPath(e) {
+		if (this.state !== "open") return;
+		this.probe();
+		let t = Math.min(this.roundTripMs, this.keepalive.openMs / Nv);
+		this.keepalive.expectFrame(Iv + 2 * t, e && (async () => await e() ? (this.probeDeadline = 0, this.probe(), !0) : !1));
 	}
 	extendTimeout(e) {
 		return Math.max(e, Math.min(Mv * this.roundTripMs, jv));
@@ -10017,6 +10028,7 @@ var Yv = class {
 	flow = 0;
 	arrivedAt = -Infinity;
 	stopped = !1;
+	counted = 0;
 	get hasStopped() {
 		return this.stopped;
 	}
@@ -10024,11 +10036,15 @@ var Yv = class {
 		let n = t - this.arrivedAt >= ty;
 		return e ? (this.flow = n ? 1 : this.flow + 1, this.arrivedAt = t, this.stopped = !1, !1) : !n || this.flow < ny ? !1 : (this.flow = 0, this.stopped = !0);
 	}
+	async hasReturned(e) {
+		let t = this.counted;
+		return await iy(e) > t || !this.stopped;
+	}
 	async watch(e, t) {
-		let [n, r] = ["", 0];
+		let n = "";
 		for (; e.signalingState !== "closed";) {
-			let i = [n, r];
-			n = e.getReceivers().flatMap((e) => e.getSynchronizationSources?.()[0]?.rtpTimestamp ?? []).join(), r = n === i[0] ? await iy(e) : NaN, this.update(n !== i[0] || r > i[1], performance.now()) && t(), await new Promise((e) => setTimeout(e, ey));
+			let r = [n, this.counted];
+			n = e.getReceivers().flatMap((e) => e.getSynchronizationSources?.()[0]?.rtpTimestamp ?? []).join(), this.counted = n === r[0] ? await iy(e) : NaN, this.update(n !== r[0] || this.counted > r[1], performance.now()) && t(), await new Promise((e) => setTimeout(e, ey));
 		}
 	}
 };
@@ -10212,12 +10228,14 @@ var ay = 1e3, oy = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, _y = 12e3, vy = 5e3, yy = 6, by = class {
+}, _y = 12e3, vy = 5e3, yy = 2e3, by = 6, xy = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
 	asking = !1;
 	asks = 0;
+	grantedAt = -Infinity;
+	serverState;
 	timer;
 	stopped = !1;
 	constructor(e) {
@@ -10237,7 +10255,10 @@ var ay = 1e3, oy = class {
 		}
 	}
 	server(e) {
-		!this.stopped && e === "failed" ? (this.stop(), this.hooks.rejoin()) : !this.stopped && e === "disconnected" && this.wasConnected && this.ask();
+		!this.stopped && e === "failed" ? (this.stop(), this.hooks.rejoin()) : (this.serverState = e, e === "disconnected" && this.suspectPath(() => this.serverState === "disconnected"));
+	}
+	suspectPath(e) {
+		this.wasConnected && this.askIf(e);
 	}
 	networkChanged() {
 		!this.stopped && this.wasConnected && this.ask();
@@ -10246,19 +10267,25 @@ var ay = 1e3, oy = class {
 		this.stopped = !0, clearTimeout(this.timer);
 	}
 	lost() {
-		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.ask();
+		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.askIf(() => !this.connected);
+	}
+	askIf(e) {
+		let t = this.grantedAt + yy - performance.now();
+		t > 0 ? setTimeout(() => this.askIf(e), t) : e() && this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, E("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
+		this.asking || this.stopped || (this.asking = !0, E("ask for ICE restart"), this.hooks.restart().then(() => {
+			this.grantedAt = performance.now();
+		}, () => void 0).finally(() => {
 			this.asking = !1, this.connected || this.later(vy);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > yy ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > by ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, xy = 1e3, Sy = class {
+}, Sy = 1e3, Cy = class {
 	signaling;
 	views;
 	select;
@@ -10307,14 +10334,14 @@ var ay = 1e3, oy = class {
 			standing: {}
 		}).then(async () => {
 			let e = this.select(), t = e?.present.filter((t) => !e.wanted.includes(t)) ?? [];
-			for (let e of Cy(t)) await this.signaling.request("unsubscribe", { tracks: e });
+			for (let e of wy(t)) await this.signaling.request("unsubscribe", { tracks: e });
 		}).catch((e) => {
 			this.standing ??= Symbol(), this.retryAfter(e);
 		});
 	}
 	requestTracks(e) {
 		for (let t of this.requested) e.has(t) || this.requested.delete(t);
-		for (let t of Cy([...e].filter((e) => !this.requested.has(e)))) {
+		for (let t of wy([...e].filter((e) => !this.requested.has(e)))) {
 			for (let e of t) this.requested.add(e);
 			this.signaling.request("subscribe", { tracks: t }).catch((e) => {
 				for (let e of t) this.requested.delete(e);
@@ -10324,25 +10351,25 @@ var ay = 1e3, oy = class {
 	}
 	retryAfter(e) {
 		let { code: t, retryAfterMs: n } = u(e);
-		E("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || xy);
+		E("subscribe failed", t), (t === "rate_limited" || t === "internal") && setTimeout(() => this.update(), n || Sy);
 	}
 };
-function Cy(e) {
+function wy(e) {
 	let t = du.tracksPerRequest;
 	return Array.from({ length: Math.ceil(e.length / t) }, (n, r) => e.slice(r * t, (r + 1) * t));
 }
 // src/lib/meeting/views.ts
-var wy = {
+var Ty = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Ty = 200, Ey = 1e3, Dy = 16;
-function Oy(e, t) {
+}, Ey = 200, Dy = 1e3, Oy = 16;
+function ky(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? wy);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Ty);
 	return n;
 }
-var ky = class {
+var Ay = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -10359,7 +10386,7 @@ var ky = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.findTold(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Ty - performance.now() : Ty);
+		this.schedule(n ? this.sentAt + Ey - performance.now() : Ey);
 	}
 	setHiddenByDefault(e) {
 		this.isHiddenByDefault = e, this.told.clear(), this.schedule(0);
@@ -10368,12 +10395,12 @@ var ky = class {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
 	}
 	findTold(e) {
-		return this.told.get(e) ?? (this.isHiddenByDefault ? Ay(e, wy) : void 0);
+		return this.told.get(e) ?? (this.isHiddenByDefault ? jy(e, Ty) : void 0);
 	}
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Ay(t, n), i = this.findTold(t);
+			let r = jy(t, n), i = this.findTold(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -10398,12 +10425,12 @@ var ky = class {
 				...t,
 				width: -1
 			});
-			this.schedule(t.retryAfterMs || Ey);
+			this.schedule(t.retryAfterMs || Dy);
 		}
 	}
 };
-function Ay(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Dy) * Dy, du.viewPixels), a = {
+function jy(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Oy) * Oy, du.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -10411,7 +10438,7 @@ function Ay(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/lib/meeting/room.ts
-var jy = {
+var My = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -10420,7 +10447,7 @@ var jy = {
 	recordingOver() {},
 	raised() {},
 	role() {}
-}, My = 1, Ny = 4e3, Py = 3e5, Fy = 3, Iy = /* @__PURE__ */ new Set([
+}, Ny = 1, Py = 4e3, Fy = 3e5, Iy = 3, Ly = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -10435,11 +10462,11 @@ var jy = {
 	"e2ee_unsupported",
 	"e2ee_downgrade",
 	"no_webrtc"
-]), Ly = 6, Ry = 2, zy = 5e3, By = 1500, Vy = 500, Hy = 600, Uy = (e) => new Promise((t) => setTimeout(t, e)), Wy = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Gy = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), Ry = 6, zy = 2, By = 5e3, Vy = 1500, Hy = 500, Uy = 600, Wy = (e) => new Promise((t) => setTimeout(t, e)), Gy = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Ky = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), Ky = ({ message: e }) => e.includes("database is unavailable"), qy = class {
+].includes(e), qy = ({ message: e }) => e.includes("database is unavailable"), Jy = class {
 	sendConsent;
 	eventListeners = /* @__PURE__ */ new Set();
 	store;
@@ -10490,11 +10517,11 @@ var jy = {
 			} catch (s) {
 				if (t !== this.stay) throw new l("interrupted");
 				let c = u(s);
-				if (e && Gy(c) && Ky(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
+				if (e && Ky(c) && qy(c) ? r = c : r && c.code !== "network" && (r = void 0, this.endCountDown(t)), r) await this.countDown(r, !0);
 				else if (c.code === "lobby") i = await this.knock();
-				else if (Wy(c) && a++ < Ly) await Uy(Math.max(c.retryAfterMs, qv(a, Math.random)));
-				else if (e && Gy(c)) await this.countDown(c);
-				else if (c.code === "network" && Date.now() - n > zy && o++ < Ry) E("join timed out");
+				else if (Gy(c) && a++ < Ry) await Wy(Math.max(c.retryAfterMs, qv(a, Math.random)));
+				else if (e && Ky(c)) await this.countDown(c);
+				else if (c.code === "network" && Date.now() - n > By && o++ < zy) E("join timed out");
 				else throw s;
 			}
 			if (t !== this.stay) throw new l("interrupted");
@@ -10505,8 +10532,8 @@ var jy = {
 		for (let t = r - Date.now(); t > 0 && n === this.stay; t = r - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(t / 1e3),
-			awaitsDatabase: Ky(e)
-		}), await Uy(t % 1e3 || 1e3);
+			awaitsDatabase: qy(e)
+		}), await Wy(t % 1e3 || 1e3);
 		t || this.endCountDown(n);
 	}
 	endCountDown(e) {
@@ -10518,7 +10545,7 @@ var jy = {
 	async knock() {
 		let { room: e, name: t } = this.store.get(), n = new $v(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
-			e2ee: this.encrypts ? My : void 0,
+			e2ee: this.encrypts ? Ny : void 0,
 			waiting: (e, t) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
 				lobby: e ? "hosted" : "waiting",
@@ -10565,7 +10592,7 @@ var jy = {
 			...e && { pass: e },
 			...n === this.automaticStay && { rejoin: !0 },
 			...s && {
-				e2ee: My,
+				e2ee: Ny,
 				features: [
 					...kt,
 					"call-resumption",
@@ -10726,11 +10753,11 @@ var jy = {
 		if (this.signaling !== e) return;
 		let i = t.encryption;
 		if (Qt(i ? en(i) : "", this.store.get().encryption.pin)) throw new l("e2ee_downgrade");
-		E("joined", t.participant), this.views = new ky((t) => e.request("view", { views: t })), this.subscriptions = new Sy(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
-		let a = new by({
+		E("joined", t.participant), this.views = new Ay((t) => e.request("view", { views: t })), this.subscriptions = new Cy(e, this.views, () => this.signaling === e ? this.selectTracks() : null), this.inVain++;
+		let a = new xy({
 			restart: () => (e.checkPath(), e.request("restart", {})),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Fy ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < Iy ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && ["new", "connecting"].includes(c.pc.connectionState) || (e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -10746,14 +10773,16 @@ var jy = {
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && a.ice(e),
-			serverMoved: () => e.probe(Vy),
+			serverMoved: () => e.probe(Hy),
 			failed: () => a.server("failed")
 		});
-		this.recovery = a, this.packets = new ry(), this.packets.watch(c.pc, () => e.checkPath()), this.peerNow = c, this.plain = o, this.stopReporting = vv(this.store, (t, n) => e.request(t, n));
+		this.recovery = a;
+		let u = this.packets = new ry();
+		u.watch(c.pc, () => e.checkPath(() => u.hasReturned(c.pc))), this.peerNow = c, this.plain = o, this.stopReporting = vv(this.store, (t, n) => e.request(t, n));
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
 		this.lastPass = t.pass;
-		let u = this.store.get();
-		u.screen === "meeting" && u.recording.active && !t.recording?.active && this.hooks.recordingOver("interrupted", !1), this.store.dispatch({
+		let d = this.store.get();
+		d.screen === "meeting" && d.recording.active && !t.recording?.active && this.hooks.recordingOver("interrupted", !1), this.store.dispatch({
 			type: "joined",
 			reply: t
 		}), this.encryption && i ? this.encryption.start(i) : this.store.dispatch({
@@ -10768,8 +10797,8 @@ var jy = {
 			publish: (t) => e.request("publish", { publications: t }),
 			unpublish: (t) => e.request("unpublish", { tracks: t })
 		}, n, t.tracks), this.subscribe(), this.readHistory(e);
-		let { captionsIn: d } = this.store.get();
-		d && e.request("captions", { language: d }).catch(() => void 0);
+		let { captionsIn: f } = this.store.get();
+		f && e.request("captions", { language: f }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
 		return new Iu(t, this.store, n, {
@@ -10826,7 +10855,7 @@ var jy = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), Ny);
+				}), Py);
 				return;
 			}
 			case "moved":
@@ -10882,7 +10911,7 @@ var jy = {
 		}
 	}
 	show() {
-		this.views?.show(Oy(this.store.get(), this.sizes));
+		this.views?.show(ky(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => this.subscriptions?.update());
@@ -10912,12 +10941,12 @@ var jy = {
 			this.resumeGrace = setTimeout(() => this.store.dispatch({
 				type: "link",
 				link: "resuming"
-			}), By);
+			}), Vy);
 			return;
 		}
 		this.counts.resumes++;
 		let { packets: t, recovery: n } = this;
-		setTimeout(() => t?.hasStopped && n?.networkChanged(), Hy), this.store.get().link === "resuming" && (this.store.dispatch({
+		setTimeout(() => n?.suspectPath(() => !!t?.hasStopped), Uy), this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back());
@@ -10945,8 +10974,8 @@ var jy = {
 			type: "media",
 			media: "connecting"
 		});
-		let o = Date.now() + Py;
-		await Uy(e);
+		let o = Date.now() + Fy;
+		await Wy(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -10958,11 +10987,11 @@ var jy = {
 				if (E("rejoin failed", r.code), r.code === "room_closed" || r.code === "meeting_ended") return this.over("ended");
 				if (r.code === "removed") return this.removed("removed", r.detail);
 				if (r.detail === "replaced") return this.over("replaced");
-				if (Iy.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
-				Ky(r) && this.store.dispatch({
+				if (Ly.has(r.code) || r.problem === "application_token" || Date.now() > o) return this.over("failed", r.problem);
+				qy(r) && this.store.dispatch({
 					type: "link",
 					link: "rejoining"
-				}), Gy(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await Uy(Math.max(r.retryAfterMs, Kv(e, Math.random)));
+				}), Ky(r) && this.store.get().link !== "closing" ? await this.countDown(r) : await Wy(Math.max(r.retryAfterMs, Kv(e, Math.random)));
 			}
 		}
 	}
@@ -10985,12 +11014,12 @@ var jy = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.stopReporting(), this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = this.plain = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, Jy = {
+}, Yy = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function Yy(e, t) {
-	for (let n of (t && Jy[e]) ?? []) {
+async function Xy(e, t) {
+	for (let n of (t && Yy[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -11011,18 +11040,18 @@ async function Yy(e, t) {
 	return "";
 }
 // src/lib/pageevents.ts
-function Xy(e) {
+function Zy(e) {
 	for (let t of [
 		"click",
 		"touchend",
 		"keydown"
 	]) globalThis.addEventListener?.(t, e, { capture: !0 });
 }
-function Zy(e, t) {
+function Qy(e, t) {
 	globalThis.document?.addEventListener("visibilitychange", () => document.hidden || e(), { signal: t });
 }
 // src/lib/store.ts
-function Qy(e, t) {
+function $y(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -11044,7 +11073,7 @@ function Qy(e, t) {
 	};
 }
 // src/lib/meeting/picture.ts
-var $y = class {
+var eb = class {
 	video;
 	live;
 	shown = "";
@@ -11053,20 +11082,20 @@ var $y = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), tb(this.video, null), !n)) return;
-		tb(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), nb(this.video, null), !n)) return;
+		nb(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function eb(e, { mode: t }) {
+function tb(e, { mode: t }) {
 	return e && (t === "fallback" || t === "unsupported") ? `${e} plaintext` : e;
 }
-function tb(e, t) {
+function nb(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/lib/meeting/sizes.ts
-var nb = class {
+var rb = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -11144,7 +11173,7 @@ var nb = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = rb(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = ib(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -11157,7 +11186,7 @@ var nb = class {
 		this.changed(e);
 	}
 };
-function rb({ video: e, width: t, height: n }) {
+function ib({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -11168,25 +11197,25 @@ function rb({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/wake.ts
-var ib = {
+var ab = {
 	meeting: !1,
 	call: !1
-}, ab = !1, ob = null, sb = !1;
-function cb(e, t = "meeting") {
-	ib[t] !== e && (ib[t] = e, ab = ib.meeting || ib.call, lb());
+}, ob = !1, sb = null, cb = !1;
+function lb(e, t = "meeting") {
+	ab[t] !== e && (ab[t] = e, ob = ab.meeting || ab.call, ub());
 }
-async function lb() {
-	sb || (ab ? ob || document.hidden || !("wakeLock" in navigator) || (sb = !0, ob = await navigator.wakeLock.request("screen").catch(() => null), sb = !1, ob?.addEventListener("release", () => {
-		ob = null;
-	}), ab || await lb()) : (await ob?.release().catch(() => void 0), ob = null));
+async function ub() {
+	cb || (ob ? sb || document.hidden || !("wakeLock" in navigator) || (cb = !0, sb = await navigator.wakeLock.request("screen").catch(() => null), cb = !1, sb?.addEventListener("release", () => {
+		sb = null;
+	}), ob || await ub()) : (await sb?.release().catch(() => void 0), sb = null));
 }
-globalThis.document?.addEventListener("visibilitychange", () => void lb());
+globalThis.document?.addEventListener("visibilitychange", () => void ub());
 // src/lib/captions/passages.ts
-var ub = 330;
-function db(e) {
+var db = 330;
+function fb(e) {
 	return (Nt(e).replace(/\s+/g, " ").trim().match(/.{1,200}$|.{100,199}[ \u3001\u3002]|.{200}/gu) ?? []).map((e) => e.trim());
 }
-var fb = class {
+var pb = class {
 	send;
 	utterance = crypto.randomUUID();
 	pieces = [];
@@ -11197,7 +11226,7 @@ var fb = class {
 		this.send = e;
 	}
 	write(e, t) {
-		this.pieces = db(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
+		this.pieces = fb(e), this.startTimes = this.pieces.map((e, t) => this.startTimes[t] ?? performance.now()), t ? this.finish() : this.throttle === void 0 && this.sendInterim();
 	}
 	finish() {
 		clearTimeout(this.throttle), this.pieces.forEach((e, t) => this.sendPiece(t, !0)), this.throttle = void 0, this.utterance = crypto.randomUUID(), [this.pieces, this.startTimes, this.sent] = [
@@ -11209,7 +11238,7 @@ var fb = class {
 	sendInterim() {
 		let e = [...this.pieces.keys()].slice(-2).filter((e) => this.pieces[e] !== this.sent[e]);
 		for (let t of e) this.sendPiece(t, !1);
-		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), ub) : void 0;
+		this.sent = this.pieces, this.throttle = e.length > 0 ? setTimeout(() => this.sendInterim(), db) : void 0;
 	}
 	sendPiece(e, t) {
 		this.send({
@@ -11221,24 +11250,24 @@ var fb = class {
 	}
 };
 // src/lib/captions/recognizer.ts
-function pb() {
+function mb() {
 	let { SpeechRecognition: e } = globalThis;
 	return typeof e?.available == "function" && "processLocally" in e.prototype ? e : void 0;
 }
-async function mb(e) {
-	return await pb()?.available({
+async function hb(e) {
+	return await mb()?.available({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => void 0) ?? "unavailable";
 }
-async function hb(e) {
-	return await pb()?.install({
+async function gb(e) {
+	return await mb()?.install({
 		langs: [e],
 		processLocally: !0
 	}).catch(() => !1) ?? !1;
 }
-function gb(e, t, n, r) {
-	let i = pb();
+function _b(e, t, n, r) {
+	let i = mb();
 	if (!i || n.aborted) return Promise.resolve("aborted");
 	let a = Object.assign(new i(), {
 		lang: t,
@@ -11263,16 +11292,16 @@ function gb(e, t, n, r) {
 	});
 }
 // src/lib/captions/owncaptions.ts
-var _b = 500, vb = 3, yb = 20, bb = 6e4, xb = /* @__PURE__ */ new Set([
+var vb = 500, yb = 3, bb = 20, xb = 6e4, Sb = /* @__PURE__ */ new Set([
 	"rate_limited",
 	"unavailable",
 	"session_gone",
 	"e2ee_no_key"
-]), Sb = (e) => new Promise((t) => setTimeout(t, e)), Cb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
-function wb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
+]), Cb = (e) => new Promise((t) => setTimeout(t, e)), wb = ({ screen: e, link: t }) => e === "meeting" && (t === "open" || t === "resuming");
+function Tb({ own: e, consent: t, encryption: n, recording: r, people: i }) {
 	return e.microphone.on && t.pending.length === 0 && !n.paused && n.mode !== "starting" && (r.active || i.some((e) => e.readsCaptions));
 }
-var Tb = class {
+var Eb = class {
 	context;
 	language;
 	onFailure;
@@ -11284,7 +11313,7 @@ var Tb = class {
 	};
 	current = null;
 	constructor(e, t, n) {
-		this.context = e, this.language = t, this.onFailure = n, mb(t).then((t) => {
+		this.context = e, this.language = t, this.onFailure = n, hb(t).then((t) => {
 			t !== "available" && this.fail(new l("speech_unavailable")), this.isStopped || (this.unsubscribe = e.store.subscribe(() => this.update()), this.update());
 		});
 	}
@@ -11297,8 +11326,8 @@ var Tb = class {
 	update() {
 		if (this.isStopped) return;
 		let e = this.context.store.get(), t = `${e.me} ${e.role}`;
-		Cb(e) && t !== this.announcement.sender && this.announce(t);
-		let n = Cb(e) && this.announcement.isAccepted && wb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
+		wb(e) && t !== this.announcement.sender && this.announce(t);
+		let n = wb(e) && this.announcement.isAccepted && Tb(e) ? this.context.publishing.trackFor("microphone") : null, r = `${e.me} ${e.breakout} ${e.recording.active}`;
 		(this.current?.track !== n || this.current.scope !== r) && (this.current?.stop(), this.current = n && {
 			track: n,
 			scope: r,
@@ -11313,21 +11342,21 @@ var Tb = class {
 		try {
 			await this.repeatRequest(() => this.announcement === t, () => this.context.room.ask("captions.own", { language: this.language })), t.isAccepted = !0, this.update();
 		} catch (e) {
-			this.announcement === t && Cb(this.context.store.get()) && this.fail(u(e));
+			this.announcement === t && wb(this.context.store.get()) && this.fail(u(e));
 		}
 	}
 	startRecognition(e, t) {
-		let n = new AbortController(), r = new fb((e) => this.sendCaption(e, t));
+		let n = new AbortController(), r = new pb((e) => this.sendCaption(e, t));
 		return this.keepRecognizing(e, r, n.signal), () => {
 			n.abort(), r.finish();
 		};
 	}
 	async keepRecognizing(e, t, n) {
 		for (let r = 0; !n.aborted;) {
-			let i = Sb(_b << r), a = await gb(e, this.language, n, (e, n) => {
+			let i = Cb(vb << r), a = await _b(e, this.language, n, (e, n) => {
 				r = 0, t.write(e, n);
 			});
-			if (t.finish(), r = a ? r + 1 : 0, r === vb) return this.fail(new l("speech_failed", a));
+			if (t.finish(), r = a ? r + 1 : 0, r === yb) return this.fail(new l("speech_failed", a));
 			await i;
 		}
 	}
@@ -11335,7 +11364,7 @@ var Tb = class {
 		let { store: n, room: r } = this.context, i = performance.now(), a = 0;
 		this.repeatRequest(() => {
 			let r = n.get();
-			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < bb : a++ === 0);
+			return r.screen === "meeting" && r.room === t.room && r.breakout === t.breakout && (e.final ? performance.now() - i < xb : a++ === 0);
 		}, async () => {
 			if (!this.announcement.isAccepted) throw new l("unavailable");
 			let t = e.ageMs + Math.round(performance.now() - i);
@@ -11355,11 +11384,11 @@ var Tb = class {
 			return;
 		} catch (e) {
 			let { code: t, retryAfterMs: r } = u(e);
-			if (n === yb || !xb.has(t)) throw e;
-			await Sb(Math.max(r, n * 1e3));
+			if (n === bb || !Sb.has(t)) throw e;
+			await Cb(Math.max(r, n * 1e3));
 		}
 	}
-}, Eb = class {
+}, Db = class {
 	context;
 	own = null;
 	stops = 0;
@@ -11375,25 +11404,25 @@ var Tb = class {
 	async start(e, t = (e) => reportError(e)) {
 		this.stop();
 		let { stops: n } = this;
-		if (await mb(e) !== "available" && !await hb(e)) throw new l("speech_unavailable");
-		n === this.stops && (this.own = new Tb(this.context, e, t));
+		if (await hb(e) !== "available" && !await gb(e)) throw new l("speech_unavailable");
+		n === this.stops && (this.own = new Eb(this.context, e, t));
 	}
 	stop() {
 		this.stops++, this.own?.stop(), this.own = null;
 	}
-}, Db = "sotto data 1", Ob = 6e4, kb = 3e4, Ab = 12, jb = 64, Mb = new TextDecoder("utf-8", {
+}, Ob = "sotto data 1", kb = 6e4, Ab = 3e4, jb = 12, Mb = 64, Nb = new TextDecoder("utf-8", {
 	fatal: !0,
 	ignoreBOM: !0
-}), Nb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
-function Pb({ mls: e }, { label: t, sender: n }, r) {
-	return y(v(Db), e.authenticator, re(v(t)), re(v(n)), r);
+}), Pb = ({ mls: e, members: t }, n) => e.leaves.find(({ index: e }) => t.get(e)?.participant === n);
+function Fb({ mls: e }, { label: t, sender: n }, r) {
+	return y(v(Ob), e.authenticator, re(v(t)), re(v(n)), r);
 }
-async function Fb(e, t, n) {
+async function Ib(e, t, n) {
 	let r = new Uint8Array(await crypto.subtle.decrypt({
 		name: "AES-GCM",
-		iv: n.take(Ab)
-	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, jb), r.subarray(jb)];
-	if (!await Da(new Uint8Array(Nb(e, t.sender)?.signatureKey ?? []), Pb(e, t, a), i)) throw Error("invalid signature");
+		iv: n.take(jb)
+	}, e.key, n.take(n.left))), [i, a] = [r.subarray(0, Mb), r.subarray(Mb)];
+	if (!await Da(new Uint8Array(Pb(e, t.sender)?.signatureKey ?? []), Fb(e, t, a), i)) throw Error("invalid signature");
 	let o = new T(a), [s, c, l] = [
 		o.integer(6),
 		o.bytes16(),
@@ -11402,20 +11431,20 @@ async function Fb(e, t, n) {
 	if (c.length > 128 || o.left > 6e4) throw Error("too large");
 	return {
 		sequence: s,
-		topic: Mb.decode(c),
-		to: Mb.decode(l),
+		topic: Nb.decode(c),
+		to: Nb.decode(l),
 		payload: o.take(o.left)
 	};
 }
-var Ib = class {
+var Lb = class {
 	epochs = /* @__PURE__ */ new Map();
 	newest = 0;
 	sequence = 0;
 	async enter(e, t) {
-		let n = await e.mls.exportSecret("sotto application 1", v(Db), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let n = await e.mls.exportSecret("sotto application 1", v(Ob), 32), r = await crypto.subtle.importKey("raw", n, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		n.fill(0);
 		let i = this.newest;
-		setTimeout(() => this.epochs.delete(i), kb), this.epochs.set(e.number, {
+		setTimeout(() => this.epochs.delete(i), Ab), this.epochs.set(e.number, {
 			...e,
 			key: r,
 			alarm: t,
@@ -11431,8 +11460,8 @@ var Ib = class {
 	async seal(e, t, { topic: n, to: r, payload: i }) {
 		let a = this.epochs.get(e);
 		if (!a) throw new l("e2ee_no_key");
-		if (r && !Nb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
-		let o = y(b(++this.sequence, 6), re(v(n)), re(v(r)), i), s = await a.mls.sign(Pb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(Ab));
+		if (r && !Pb(a, r)) throw new l("not_found", "the recipient does not have the meeting's keys");
+		let o = y(b(++this.sequence, 6), re(v(n)), re(v(r)), i), s = await a.mls.sign(Fb(a, t, o)), c = crypto.getRandomValues(new Uint8Array(jb));
 		return y(b(e, 4), c, new Uint8Array(await crypto.subtle.encrypt({
 			name: "AES-GCM",
 			iv: c
@@ -11441,30 +11470,30 @@ var Ib = class {
 	async open(e, t) {
 		let n = new T(t), r = n.left >= 4 && this.epochs.get(n.integer(4));
 		if (!r) return null;
-		let i = `${e.sender}/${e.label}`, a = await Fb(r, e, n).catch(() => null);
+		let i = `${e.sender}/${e.label}`, a = await Ib(r, e, n).catch(() => null);
 		if (!a || a.sequence <= (r.received.get(i) ?? 0)) return r.alarm({
 			kind: a ? "replayed" : "message",
-			name: r.members.get(Nb(r, e.sender)?.index ?? -1)?.name ?? ""
+			name: r.members.get(Pb(r, e.sender)?.index ?? -1)?.name ?? ""
 		}), null;
 		let { sequence: o, ...s } = a;
 		return r.received.set(i, o), s;
 	}
-}, Lb = 59e3, Rb = 16, zb = 16 << 20, Bb = 6e4;
-async function* Vb(e) {
+}, Rb = 59e3, zb = 16, Bb = 16 << 20, Vb = 6e4;
+async function* Hb(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) {
 			let t = typeof e.value == "string" ? v(e.value) : new Uint8Array(e.value);
-			for (let e = 0; e < t.length; e += Lb) yield t.subarray(e, e + Lb);
+			for (let e = 0; e < t.length; e += Rb) yield t.subarray(e, e + Rb);
 		}
 	} finally {
 		t.cancel().catch(() => void 0);
 	}
 }
-var Hb = class {
+var Ub = class {
 	streams = /* @__PURE__ */ new Map();
 	open(e, t) {
-		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= Rb;
+		let n = e + t, r = this.streams.has(n) || [...this.streams.values()].filter((t) => t.from === e).length >= zb;
 		return new ReadableStream({
 			start: (t) => {
 				r ? t.error(new l("interrupted", "the sender has too many open streams")) : this.streams.set(n, {
@@ -11475,7 +11504,7 @@ var Hb = class {
 				});
 			},
 			cancel: () => this.remove(n)
-		}, new ByteLengthQueuingStrategy({ highWaterMark: zb }));
+		}, new ByteLengthQueuingStrategy({ highWaterMark: Bb }));
 	}
 	append(e, t, n, r) {
 		let i = e + t, a = this.streams.get(i);
@@ -11490,7 +11519,7 @@ var Hb = class {
 		for (let [t, { from: n }] of this.streams) n === e && this.fail(t, "the sender has left");
 	}
 	startTimer(e) {
-		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), Bb);
+		return setTimeout(() => this.fail(e, "the stream was idle for a minute"), Vb);
 	}
 	fail(e, t) {
 		this.streams.get(e)?.controller.error(new l("interrupted", t)), this.remove(e);
@@ -11498,35 +11527,35 @@ var Hb = class {
 	remove(e) {
 		clearTimeout(this.streams.get(e)?.timer), this.streams.delete(e);
 	}
-}, Ub = 8, Wb = new TextDecoder("utf-8", { ignoreBOM: !0 }), Gb = () => crypto.getRandomValues(new Uint8Array(Ub));
-function Kb(e) {
+}, Wb = 8, Gb = new TextDecoder("utf-8", { ignoreBOM: !0 }), Kb = () => crypto.getRandomValues(new Uint8Array(Wb));
+function qb(e) {
 	let t = v(e);
 	if (t.length === 0 || t.length > 128 || e.startsWith("sotto.")) throw new l("bad_request", "a topic has 1 to 128 bytes, and does not start with \"sotto.\"");
 	return re(t);
 }
-function qb(e, t) {
+function Jb(e, t) {
 	if (typeof e != "string" && !(e instanceof Uint8Array)) throw TypeError("the payload must be a string or a Uint8Array");
 	let n = typeof e == "string" ? v(e) : new Uint8Array(e);
 	if (n.length > t) throw new l("too_large", `the payload exceeds ${t} bytes`);
 	return n;
 }
-function Jb(e, t) {
+function Yb(e, t) {
 	let [n] = Object.keys(t);
 	if (n) throw TypeError(`unknown option ${n}`);
 	if (typeof e != "string") throw TypeError("option to: want one participant ID");
 }
-function Yb(e, t, n) {
+function Xb(e, t, n) {
 	return e.set(t, n), () => {
 		e.get(t) === n && e.delete(t);
 	};
 }
-var Xb = class {
+var Zb = class {
 	channels;
 	listeners = /* @__PURE__ */ new Set();
 	requestHandlers = /* @__PURE__ */ new Map();
 	streamHandlers = /* @__PURE__ */ new Map();
 	pending = /* @__PURE__ */ new Map();
-	streams = new Hb();
+	streams = new Ub();
 	constructor(e) {
 		this.channels = e, e.endSender = (e) => this.streams.endSender(e), e.deliver = (t) => {
 			try {
@@ -11540,10 +11569,10 @@ var Xb = class {
 		return this.channels.dropped;
 	}
 	async send(e, t, { to: n = "", lossy: r = !1, ...i } = {}) {
-		Jb(n, i), Kb(e), await this.channels.send({
+		Yb(n, i), qb(e), await this.channels.send({
 			topic: e,
 			to: n,
-			payload: qb(t, Ob)
+			payload: Jb(t, kb)
 		}, r);
 	}
 	flush() {
@@ -11558,7 +11587,7 @@ var Xb = class {
 	}
 	async request(e, t, n = "", { timeoutMs: r = 15e3 } = {}) {
 		if (!e) throw new l("bad_request", "a request needs a recipient");
-		let i = Gb(), a = y(i, Kb(t), qb(n, Lb)), o;
+		let i = Kb(), a = y(i, qb(t), Jb(n, Rb)), o;
 		try {
 			return await new Promise((n, s) => {
 				o = setTimeout(() => s(new l("timeout", `no answer to ${t}`)), r), this.pending.set(e + ie(i), (e, r) => {
@@ -11574,19 +11603,19 @@ var Xb = class {
 		}
 	}
 	onRequest(e, t) {
-		return Yb(this.requestHandlers, e, t);
+		return Xb(this.requestHandlers, e, t);
 	}
 	async sendStream(e, t, { to: n = "", ...r } = {}) {
-		Jb(n, r);
-		let i = Gb(), a = (e, ...t) => this.channels.send({
+		Yb(n, r);
+		let i = Kb(), a = (e, ...t) => this.channels.send({
 			topic: `sotto.${e}`,
 			to: n,
 			payload: y(i, ...t)
 		});
-		await a("stream", Kb(e), qb(t instanceof File ? t.name : "", Lb));
+		await a("stream", qb(e), Jb(t instanceof File ? t.name : "", Rb));
 		let { interruptions: o } = this.channels, s = 0;
 		try {
-			for await (let e of Vb(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
+			for await (let e of Hb(t instanceof Blob ? t.stream() : t)) if (await a("chunk", b(s++, 4), e), this.channels.interruptions !== o) break;
 			if (this.channels.interruptions !== o) throw new l("interrupted", "a failover or a rejoin interrupted the stream");
 		} catch (e) {
 			throw a("chunk", b(s + 1, 4)).catch(() => void 0), e;
@@ -11594,7 +11623,7 @@ var Xb = class {
 		await a("chunk", b(s, 4));
 	}
 	onStream(e, t) {
-		return Yb(this.streamHandlers, e, t);
+		return Xb(this.streamHandlers, e, t);
 	}
 	dispatch(e) {
 		let { topic: t, from: n, payload: r } = e;
@@ -11602,9 +11631,9 @@ var Xb = class {
 			for (let n of this.listeners) n.topic === t && queueMicrotask(() => n.listener(e));
 			return;
 		}
-		let i = new T(r), a = i.take(Ub);
+		let i = new T(r), a = i.take(Wb);
 		if (t === "sotto.chunk") return this.streams.append(n, ie(a), i.integer(4), i.take(i.left));
-		let [o, s] = [Wb.decode(i.bytes16()), Wb.decode(i.take(i.left))];
+		let [o, s] = [Gb.decode(i.bytes16()), Gb.decode(i.take(i.left))];
 		t === "sotto.response" && this.pending.get(n + ie(a))?.(o, s), t === "sotto.request" && this.answerRequest(n, a, o, s);
 		let c = t === "sotto.stream" && this.streamHandlers.get(o);
 		if (!c) return;
@@ -11618,7 +11647,7 @@ var Xb = class {
 	async answerRequest(e, t, n, r) {
 		let i = this.requestHandlers.get(n), a = i ? "" : "not_found", o = /* @__PURE__ */ new Uint8Array();
 		try {
-			o = qb(await i?.(r, e) ?? "", Lb);
+			o = Jb(await i?.(r, e) ?? "", Rb);
 		} catch (e) {
 			a = "internal", reportError(e);
 		}
@@ -11628,16 +11657,16 @@ var Xb = class {
 			payload: y(t, re(v(a)), o)
 		}).catch(() => void 0);
 	}
-}, Zb = {
+}, Qb = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, Qb = 262144, $b = 16 << 20, ex = 15e3, tx = 1e4, nx = 20;
-function rx(e) {
+}, $b = 262144, ex = 16 << 20, tx = 15e3, nx = 1e4, rx = 20;
+function ix(e) {
 	return new Promise((t) => {
-		setTimeout(t, nx), e && (e.onbufferedamountlow = t);
+		setTimeout(t, rx), e && (e.onbufferedamountlow = t);
 	});
 }
-var ix = class {
+var ax = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -11654,7 +11683,7 @@ var ix = class {
 		this.store = e, this.room = t, this.isRequested = n;
 	}
 	startSession() {
-		let e = this.cipher = new Ib();
+		let e = this.cipher = new Lb();
 		return (t, n) => e.enter(t, n);
 	}
 	handleAction(e) {
@@ -11667,22 +11696,22 @@ var ix = class {
 		}
 	}
 	send(e, t = !1) {
-		let n = t ? Zb.lossy : Zb.reliable, r = performance.now() + ex, i = t ? 0 : performance.now() + tx;
+		let n = t ? Qb.lossy : Qb.reliable, r = performance.now() + tx, i = t ? 0 : performance.now() + nx;
 		return this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < i);) {
 				if (performance.now() > r) throw new l("network", "the data channel was not writable within 15 seconds");
-				await rx(this.channels.get(n));
+				await ix(this.channels.get(n));
 			}
 		});
 	}
 	flush() {
 		let { interruptions: e } = this;
-		return this.enqueue(Zb.reliable, async () => {
-			let t = this.channels.get(Zb.reliable), { peer: n } = this.room, r = performance.now() + ex;
+		return this.enqueue(Qb.reliable, async () => {
+			let t = this.channels.get(Qb.reliable), { peer: n } = this.room, r = performance.now() + tx;
 			if (t) {
 				for (t.close(); t.readyState !== "closed" && this.room.peer === n;) {
 					if (performance.now() > r) throw new l("network", "the server did not take the queued data within 15 seconds");
-					await rx();
+					await ix();
 				}
 				if (!n || this.room.peer !== n) throw new l("session_gone");
 				if (this.interruptions !== e) throw new l("interrupted", "a failover may have lost queued data");
@@ -11706,8 +11735,8 @@ var ix = class {
 		if (o.policy === "off") throw new l("e2ee_no_key", "data messages need keys; create the room with the encryption preferred or required, not off");
 		if (!s) throw new l("e2ee_unsupported");
 		let c = this.obtainChannel(e);
-		if (c?.readyState !== "open" || c.bufferedAmount > Qb) return !1;
-		let { epoch: u, key: d } = await this.room.exportKey(Db);
+		if (c?.readyState !== "open" || c.bufferedAmount > $b) return !1;
+		let { epoch: u, key: d } = await this.room.exportKey(Ob);
 		if (d.fill(0), this.store.get().consent.pending.length > 0) throw new l("e2ee_consent");
 		if (n && this.hasJoiningRecipient(s, u, t.to)) return !1;
 		let f = await s.seal(u, {
@@ -11720,18 +11749,18 @@ var ix = class {
 		let t = this.room.peer?.pc;
 		if (t?.connectionState !== "connected") return;
 		let n = this.channels.get(e);
-		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === Zb.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = Qb / 2, this.channels.set(e, n)), n;
+		return n && n.readyState !== "closed" || (n = t.createDataChannel(e + crypto.randomUUID(), e === Qb.lossy ? { maxRetransmits: 0 } : {}), n.bufferedAmountLowThreshold = $b / 2, this.channels.set(e, n)), n;
 	}
 	async detectDeparture(e, t) {
-		let n = performance.now() + tx, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await rx();
+		let n = performance.now() + nx, r = () => this.store.get().people.some(({ id: t }) => t === e);
+		for (; r() && performance.now() < n;) await ix();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
-		if (!t || !Object.values(Zb).some((e) => n.startsWith(e))) return;
+		if (!t || !Object.values(Qb).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await rx();
+			for (; t.isEarly(e) && performance.now() < i;) await ix();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -11744,17 +11773,17 @@ var ix = class {
 				}
 			}) : this.dropped++;
 		};
-		n.startsWith(Zb.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
-			if (typeof e == "string" || a > $b) {
+		n.startsWith(Qb.reliable) && (this.received.set(r, e), e.onclose = () => void i.then(() => this.detectDeparture(r, e))), e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			if (typeof e == "string" || a > ex) {
 				this.dropped++;
 				return;
 			}
 			a += e.byteLength;
-			let t = performance.now() + ex;
+			let t = performance.now() + tx;
 			i = i.then(() => o(new Uint8Array(e), t)).catch(reportError);
 		};
 	}
-}, ax = class {
+}, ox = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -11792,31 +11821,31 @@ var ix = class {
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, ox = (e, t, n) => new ax(e, t).update(n).digest();
-ox.create = (e, t) => new ax(e, t);
+}, sx = (e, t, n) => new ox(e, t).update(n).digest();
+sx.create = (e, t) => new ox(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function sx(e, t, n) {
-	return Gs(e), n === void 0 && (n = new Uint8Array(e.outputLen)), ox(e, n, t);
+function cx(e, t, n) {
+	return Gs(e), n === void 0 && (n = new Uint8Array(e.outputLen)), sx(e, n, t);
 }
-var cx = /* @__PURE__ */ Uint8Array.of(0), lx = /* @__PURE__ */ Uint8Array.of();
-function ux(e, t, n, r = 32) {
+var lx = /* @__PURE__ */ Uint8Array.of(0), ux = /* @__PURE__ */ Uint8Array.of();
+function dx(e, t, n, r = 32) {
 	Gs(e), Us(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = lx : Ws(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = ox.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) cx[0] = e + 1, c.update(e === 0 ? lx : l).update(n).update(cx).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Ys(l, cx), o.slice(0, r);
+	n === void 0 ? n = ux : Ws(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = sx.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) lx[0] = e + 1, c.update(e === 0 ? ux : l).update(n).update(lx).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Ys(l, lx), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function dx(e, t, n) {
+function fx(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function fx(e, t, n) {
+function px(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var px = class {
+var mx = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -11868,7 +11897,7 @@ var px = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, mx = /* @__PURE__ */ Uint32Array.from([
+}, hx = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -11877,7 +11906,7 @@ var px = class {
 	2600822924,
 	528734635,
 	1541459225
-]), hx = /* @__PURE__ */ Uint32Array.from([
+]), gx = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -11942,7 +11971,7 @@ var px = class {
 	2756734187,
 	3204031479,
 	3329325298
-]), gx = /* @__PURE__ */ new Uint32Array(64), _x = class extends px {
+]), _x = /* @__PURE__ */ new Uint32Array(64), vx = class extends mx {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -11963,63 +11992,63 @@ var px = class {
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) gx[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) _x[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = gx[e - 15], n = gx[e - 2], r = Zs(t, 7) ^ Zs(t, 18) ^ t >>> 3, i = Zs(n, 17) ^ Zs(n, 19) ^ n >>> 10;
-			gx[e] = i + gx[e - 7] + r + gx[e - 16] | 0;
+			let t = _x[e - 15], n = _x[e - 2], r = Zs(t, 7) ^ Zs(t, 18) ^ t >>> 3, i = Zs(n, 17) ^ Zs(n, 19) ^ n >>> 10;
+			_x[e] = i + _x[e - 7] + r + _x[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Zs(o, 6) ^ Zs(o, 11) ^ Zs(o, 25), u = l + t + dx(o, s, c) + hx[e] + gx[e] | 0, d = (Zs(n, 2) ^ Zs(n, 13) ^ Zs(n, 22)) + fx(n, r, i) | 0;
+			let t = Zs(o, 6) ^ Zs(o, 11) ^ Zs(o, 25), u = l + t + fx(o, s, c) + gx[e] + _x[e] | 0, d = (Zs(n, 2) ^ Zs(n, 13) ^ Zs(n, 22)) + px(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Ys(gx);
+		Ys(_x);
 	}
 	destroy() {
 		this.set(0, 0, 0, 0, 0, 0, 0, 0), Ys(this.buffer);
 	}
-}, vx = class extends _x {
-	A = mx[0] | 0;
-	B = mx[1] | 0;
-	C = mx[2] | 0;
-	D = mx[3] | 0;
-	E = mx[4] | 0;
-	F = mx[5] | 0;
-	G = mx[6] | 0;
-	H = mx[7] | 0;
+}, yx = class extends vx {
+	A = hx[0] | 0;
+	B = hx[1] | 0;
+	C = hx[2] | 0;
+	D = hx[3] | 0;
+	E = hx[4] | 0;
+	F = hx[5] | 0;
+	G = hx[6] | 0;
+	H = hx[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, yx = /* @__PURE__ */ nc(() => new vx(), /* @__PURE__ */ rc(1)), { subtle: bx } = crypto, xx = {
+}, bx = /* @__PURE__ */ nc(() => new yx(), /* @__PURE__ */ rc(1)), { subtle: xx } = crypto, Sx = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Sx = {
+}, Cx = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Cx = 1, wx = 204800, Tx = 7948800, Ex = 16, Dx = 25, Ox = 16, kx = (e, t) => v(`sotto ${e} 1 ${t}`), Ax = b(0, 1);
-async function jx(e, t, n) {
+}, wx = 1, Tx = 204800, Ex = 7948800, Dx = 16, Ox = 25, kx = 16, Ax = (e, t) => v(`sotto ${e} 1 ${t}`), jx = b(0, 1);
+async function Mx(e, t, n) {
 	let r = new T(t);
-	if (r.integer(1) !== xx.identity) throw w();
+	if (r.integer(1) !== Sx.identity) throw w();
 	let i = r.bytes16(), a = r.integer(1);
 	if (a < 1 || a > 5) throw w();
 	let o = Array.from({ length: a }, () => r.bytes16()), s = r.bytes16();
 	r.end();
 	let c = await Es(o, e.roots, n);
 	if (!c?.names.includes(e.domain)) throw new l("untrusted", "certificate not trusted for the domain");
-	if (!await Cs(c, y(kx(e.service, "identity"), Ax, i), s)) throw new l("untrusted", "invalid identity signature");
+	if (!await Cs(c, y(Ax(e.service, "identity"), jx, i), s)) throw new l("untrusted", "invalid identity signature");
 	let u = new T(i);
-	if (u.integer(1) !== Cx) throw w();
+	if (u.integer(1) !== wx) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -12027,7 +12056,7 @@ async function jx(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new l("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Tx) throw new l("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Ex) throw new l("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -12037,7 +12066,7 @@ async function jx(e, t, n) {
 		chain: o
 	};
 }
-async function Mx(e) {
+async function Nx(e) {
 	if (e.keys.has(1) && await Lc()) return {
 		suite: 1,
 		kem: Nc
@@ -12048,27 +12077,27 @@ async function Mx(e) {
 	};
 	throw new l("untrusted", "no common cipher suite");
 }
-async function Nx(e, t, n) {
-	let r = await n.generate(), i = y(b(xx.open, 1), b(Cx, 1), b(t, 2), e.hash), { enc: a, context: o } = await ks(n, Ds, e.keys.get(t), y(kx(e.service, "open"), Ax, i)), s = y(i, re(a), re(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Px(e, t, n) {
+	let r = await n.generate(), i = y(b(Sx.open, 1), b(wx, 1), b(t, 2), e.hash), { enc: a, context: o } = await ks(n, Ds, e.keys.get(t), y(Ax(e.service, "open"), jx, i)), s = y(i, re(a), re(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Px(e.service, n, r, c, s, t)
+		finish: (t) => Fx(e.service, n, r, c, s, t)
 	};
 }
-async function Px(e, t, n, r, i, a) {
+async function Fx(e, t, n, r, i, a) {
 	let o = new T(a);
-	if (o.integer(1) !== xx.accept) throw w();
-	let s = o.take(Ex), c = o.bytes16(), u = o.take(32);
+	if (o.integer(1) !== Sx.accept) throw w();
+	let s = o.take(Dx), c = o.bytes16(), u = o.take(32);
 	o.end();
-	let d = await Fx(e, r, await (await As(t, Os, n, c, y(kx(e, "accept"), Ax, await ae(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
+	let d = await Ix(e, r, await (await As(t, Os, n, c, y(Ax(e, "accept"), jx, await ae(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
 	if (!x(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
-	return new Ix(e, s, d.binding, d.toService, d.toClient);
+	return new Lx(e, s, d.binding, d.toService, d.toClient);
 }
-async function Fx(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ae(y(kx(e, "transcript"), Ax, ...a)), s = sx(yx, n, t);
+async function Ix(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ae(y(Ax(e, "transcript"), jx, ...a)), s = cx(bx, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => ux(yx, s, y(kx(e, t), Ax, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await bx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => dx(bx, s, y(Ax(e, t), jx, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await xx.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -12081,7 +12110,7 @@ async function Fx(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var Ix = class {
+var Lx = class {
 	id;
 	binding;
 	service;
@@ -12093,15 +12122,15 @@ var Ix = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(xx.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + Ox > wx) throw new l("too_large");
-		return y(t, new Uint8Array(await bx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(Sx.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + kx > Tx) throw new l("too_large");
+		return y(t, new Uint8Array(await xx.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Dx);
-		if (!x(t, y(b(xx.data, 1), this.id, b(this.came++, 8)))) throw w();
+		let t = e.slice(0, Ox);
+		if (!x(t, y(b(Sx.data, 1), this.id, b(this.came++, 8)))) throw w();
 		try {
-			return new Uint8Array(await bx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Dx)));
+			return new Uint8Array(await xx.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Ox)));
 		} catch {
 			throw w();
 		}
@@ -12113,21 +12142,21 @@ var Ix = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(kx(this.service, "frame"), Ax, b(e, 1), n)
+			additionalData: y(Ax(this.service, "frame"), jx, b(e, 1), n)
 		};
 	}
 };
-function Lx(e) {
+function Rx(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/lib/account/line.ts
-var Rx = 2e4, zx = 6e4, Bx = 33e5, Vx = class extends l {
+var zx = 2e4, Bx = 6e4, Vx = 33e5, Hx = class extends l {
 	reason;
 	constructor(e) {
-		super(e === Sx.busy ? "busy" : e === Sx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Cx.busy ? "busy" : e === Cx.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Hx = class {
+}, Ux = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -12155,7 +12184,7 @@ var Rx = 2e4, zx = 6e4, Bx = 33e5, Vx = class extends l {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === xx.reset) throw new Vx(t[t.length - 1] ?? 0);
+		if (t[0] === Sx.reset) throw new Hx(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new l("sealed", "unexpected frame type");
 		return t;
 	}
@@ -12166,7 +12195,7 @@ var Rx = 2e4, zx = 6e4, Bx = 33e5, Vx = class extends l {
 	close() {
 		this.socket.close();
 	}
-}, Ux = class {
+}, Wx = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -12180,7 +12209,7 @@ var Rx = 2e4, zx = 6e4, Bx = 33e5, Vx = class extends l {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < Bx;
+		return !this.over && Date.now() - this.since < Vx;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -12188,7 +12217,7 @@ var Rx = 2e4, zx = 6e4, Bx = 33e5, Vx = class extends l {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Lx(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Rx(JSON.stringify(e))))).catch((e) => this.end(e instanceof l ? e : new l("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -12199,14 +12228,14 @@ var Rx = 2e4, zx = 6e4, Bx = 33e5, Vx = class extends l {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(xx.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), zx));
+				let e = await this.session.open(await this.frames.expect(Sx.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), Bx));
 			}
 		} catch (e) {
 			this.end(e instanceof l ? e : new l("sealed", String(e)));
 		}
 	}
-}, Wx = class {
+}, Gx = class {
 	way;
 	peer = null;
 	line = null;
@@ -12227,11 +12256,11 @@ var Rx = 2e4, zx = 6e4, Bx = 33e5, Vx = class extends l {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + Rx;
+		let n = Date.now() + zx;
 		for (let r = 0;; r++) {
-			let i = await Kx(n, this.open()), a = i.received;
+			let i = await qx(n, this.open()), a = i.received;
 			try {
-				return await Kx(n, i.ask(typeof e == "function" ? await e() : e));
+				return await qx(n, i.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof l && e.code === "network" && i.received === a && i.end(new l("interrupted", "no response")), !t || r > 0 || !(e instanceof l) || e.code !== "interrupted") throw e;
 			}
@@ -12248,33 +12277,33 @@ var Rx = 2e4, zx = 6e4, Bx = 33e5, Vx = class extends l {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof Vx) || t.reason !== Sx.identity || e > 0) throw t;
+			if (!(t instanceof Hx) || t.reason !== Cx.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Hx(o);
-			await Kx(Date.now() + Rx, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([xx.identify])), this.peer = await jx(n, await e.expect(xx.identity), Date.now()));
-			let { suite: t, kem: a } = await Mx(this.peer), s = await Nx(this.peer, t, a);
+			let e = new Ux(o);
+			await qx(Date.now() + zx, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Sx.identify])), this.peer = await Mx(n, await e.expect(Sx.identity), Date.now()));
+			let { suite: t, kem: a } = await Nx(this.peer), s = await Px(this.peer, t, a);
 			e.send(s.frame);
-			let c = new Ux(e, await s.finish(await e.expect(xx.accept)), i);
+			let c = new Wx(e, await s.finish(await e.expect(Sx.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function Gx(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new Hx(n(e, t));
+async function Kx(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new Ux(n(e, t));
 	try {
-		return await Kx(Date.now() + Rx, r.opened().then(() => (r.send(new Uint8Array([xx.identify])), r.expect(xx.identity))));
+		return await qx(Date.now() + zx, r.opened().then(() => (r.send(new Uint8Array([Sx.identify])), r.expect(Sx.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function Kx(e, t) {
+async function qx(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new l("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -12285,15 +12314,15 @@ async function Kx(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function qx(e) {
+function Jx(e) {
 	return e.startsWith("b_");
 }
-var Jx = class extends l {}, Yx = class extends l {}, Xx = 6e4, Zx = 1500, Qx = class {
+var Yx = class extends l {}, Xx = class extends l {}, Zx = 6e4, Qx = 1500, $x = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Wx({
+		this.domain = e.domain, this.asking = new Gx({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -12305,11 +12334,11 @@ var Jx = class extends l {}, Yx = class extends l {}, Xx = 6e4, Zx = 1500, Qx = 
 		});
 	}
 	async request(e, t, n = {}) {
-		for (let r = Date.now() + Xx;;) try {
+		for (let r = Date.now() + Zx;;) try {
 			return await this.attemptRequest(e, t, n);
 		} catch (e) {
-			if (!(e instanceof Yx) || Date.now() >= r) throw e;
-			await new Promise((e) => setTimeout(e, Zx * (1 + Math.random())));
+			if (!(e instanceof Xx) || Date.now() >= r) throw e;
+			await new Promise((e) => setTimeout(e, Qx * (1 + Math.random())));
 		}
 	}
 	async attemptRequest(e, t, n) {
@@ -12319,9 +12348,9 @@ var Jx = class extends l {}, Yx = class extends l {}, Xx = 6e4, Zx = 1500, Qx = 
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw $x(r);
+			throw eS(r);
 		}
-		throw $x({
+		throw eS({
 			status: r,
 			headers: i,
 			body: a
@@ -12361,26 +12390,26 @@ var Jx = class extends l {}, Yx = class extends l {}, Xx = 6e4, Zx = 1500, Qx = 
 		};
 	}
 };
-function $x({ headers: e, body: t }) {
+function eS({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: i = "" } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new Jx(r, i) : n === "/problems/password-queue" ? new Yx(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
+	return n === "/problems/device-unmanaged" ? new Yx(r, i) : n === "/problems/password-queue" ? new Xx(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/lib/account/issuer.ts
-var eS = 16, tS = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await ae(y(v(e), b(0, 1), t))).subarray(0, eS))));
-async function nS(e) {
-	return (await tS(e)).join(".");
+var tS = 16, nS = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await ae(y(v(e), b(0, 1), t))).subarray(0, tS))));
+async function rS(e) {
+	return (await nS(e)).join(".");
 }
-function rS(e) {
-	return iS(e, async (e, t) => t);
+function iS(e) {
+	return aS(e, async (e, t) => t);
 }
-async function iS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await aS(e, n) : e, c = new Qx(s, r, i);
+async function aS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await oS(e, n) : e, c = new $x(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await nS(s),
+				fingerprint: await rS(s),
 				basis: o
 			},
 			keys: n.map(C),
@@ -12390,8 +12419,8 @@ async function iS({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function aS(e, t) {
-	let n = await tS(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function oS(e, t) {
+	let n = await nS(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new l("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -12399,12 +12428,12 @@ async function aS(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function oS(e) {
-	let t = await sS(e);
+async function sS(e) {
+	let t = await cS(e);
 	if (t?.pin === "differs") throw new l("identity_changed");
 	return t?.service ?? null;
 }
-async function sS(e) {
+async function cS(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -12417,15 +12446,15 @@ async function sS(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new l("network", `status ${t.status}`);
-	return cS(lS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	return lS(uS(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function cS(e, t) {
+async function lS(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await dS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await fS(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -12439,7 +12468,7 @@ async function cS(e, t) {
 		pinned: i
 	};
 }
-function lS(e) {
+function uS(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new l("internal", "no identity");
 	return {
@@ -12447,22 +12476,22 @@ function lS(e) {
 		roots: n.map((e) => C(String(e)))
 	};
 }
-function uS(e, t) {
+function dS(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
 }
-async function dS({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => fS(await ae(e))))];
+async function fS({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => pS(await ae(e))))];
 }
-function fS(e) {
+function pS(e) {
 	return ie(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function pS(e, t) {
-	let n = await iS(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function mS(e, t) {
+	let n = await aS(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: i } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!i) throw new l("no_keys");
 		return {
-			...lS(i),
+			...uS(i),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -12470,10 +12499,10 @@ async function pS(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await Gx(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await Kx(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await jx({
+			chain: (await Mx({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -12484,9 +12513,9 @@ async function pS(e, t) {
 	}
 }
 // sdk/src/identity.ts
-function mS(e, t) {
+function hS(e, t) {
 	let { origin: n } = new URL(e), r = async () => {
-		let e = await oS((e, t) => fetch(n + String(e), t));
+		let e = await sS((e, t) => fetch(n + String(e), t));
 		if (!e) throw new l("no_accounts");
 		return {
 			known: e,
@@ -12497,14 +12526,14 @@ function mS(e, t) {
 	};
 	return {
 		prove: async () => null,
-		fetchIssuer: async () => rS(await r()),
-		fetchKmsTrust: async (e) => pS(await r(), e)
+		fetchIssuer: async () => iS(await r()),
+		fetchKmsTrust: async (e) => mS(await r(), e)
 	};
 }
-function hS(e, t) {
+function gS(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function gS(e, t = e) {
+function _S(e, t = e) {
 	if (e.readyState === "ended") throw new Fe("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
@@ -12517,7 +12546,7 @@ function gS(e, t = e) {
 	}, 100);
 	return n;
 }
-var _S = class extends Le {
+var vS = class extends Le {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -12530,13 +12559,13 @@ var _S = class extends Le {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: gS(r),
+			device: _S(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => gS(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => _S(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -12548,8 +12577,8 @@ var _S = class extends Le {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				hS(e, t.kind);
-				let n = gS(e, t);
+				gS(e, t.kind);
+				let n = _S(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -12563,26 +12592,26 @@ var _S = class extends Le {
 	}
 };
 // sdk/src/origin.ts
-function vS(e) {
+function yS(e) {
 	return (t) => {
 		throw globalThis.WebSocket ? !(t instanceof l) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new l("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`) : new l("network", "there is no WebSocket: use Node.js 22, or node --experimental-websocket");
 	};
 }
 // src/lib/meeting/speakerpool.ts
-var yS = 8, bS = [], xS = /* @__PURE__ */ new Set(), SS = () => bS.shift() ?? document.createElement("audio");
-function CS(e) {
+var bS = 8, xS = [], SS = /* @__PURE__ */ new Set(), CS = () => xS.shift() ?? document.createElement("audio");
+function wS(e) {
 	if (He() === "safari" && Ue()) {
-		for (; e && bS.length < yS;) bS.push(document.createElement("audio"));
-		for (let t of [...xS, ...bS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
+		for (; e && xS.length < bS;) xS.push(document.createElement("audio"));
+		for (let t of [...SS, ...xS]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
 	}
 }
-Xy(() => CS(De("speaker")));
+Zy(() => wS(De("speaker")));
 // src/lib/meeting/audio.ts
-var wS = [
+var TS = [
 	523.25,
 	659.25,
 	783.99
-], TS = 1400, ES = 1e3, DS = class {
+], ES = 1400, DS = 1e3, OS = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	tracks = /* @__PURE__ */ new WeakMap();
@@ -12592,7 +12621,7 @@ var wS = [
 		this.holder = e, this.blocked = t;
 	}
 	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), xS.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), SS.delete(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
 		for (let [t, n] of e) {
 			let e = this.sinks.get(t) ?? this.add(t);
 			this.tracks.get(e) !== n && this.attachTrack(e, n);
@@ -12607,49 +12636,49 @@ var wS = [
 		for (let t of this.sinks.values()) t.muted = e;
 	}
 	async selectSpeaker(e) {
-		CS(e), Ue() && await document.createElement("audio").setSinkId(e), Oe("speaker", e), await Promise.all([...this.sinks.values()].map((e) => kS(e)));
+		wS(e), Ue() && await document.createElement("audio").setSinkId(e), Oe("speaker", e), await Promise.all([...this.sinks.values()].map((e) => AS(e)));
 	}
 	async updateSpeaker() {
 		let e = (await We()).speaker.some((e) => e.id === De("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => kS(t, e)));
+		await Promise.all([...this.sinks.values()].map((t) => AS(t, e)));
 	}
-	async chime(e = wS) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = SS();
-		await kS(r);
+	async chime(e = TS) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = CS();
+		await AS(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, TS)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, ES)), r.srcObject = null, await t.close();
 	}
 	add(e) {
-		let t = SS();
-		return xS.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+		let t = CS();
+		return SS.add(t), t.onpause = () => this.replayLater(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.muted = this.muted, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await kS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
+		this.tracks.set(e, t), await AS(e), this.tracks.get(e) === t && (e.srcObject = new MediaStream([t]), this.play(e));
 	}
 	replayLater(e) {
 		setTimeout(() => {
 			e.paused && this.tracks.get(e)?.readyState === "live" && (document.hidden || this.play(e), e.paused && this.replayLater(e));
-		}, ES);
+		}, DS);
 	}
 	play(e) {
 		e.play().catch((e) => {
 			e instanceof DOMException && e.name === "NotAllowedError" && this.blocked(!0);
 		});
 	}
-}, OS = /* @__PURE__ */ new WeakMap();
-async function kS(e, t = !0) {
+}, kS = /* @__PURE__ */ new WeakMap();
+async function AS(e, t = !0) {
 	if (!Ue()) return;
-	let n = Promise.resolve(OS.get(e)).then(() => {
+	let n = Promise.resolve(kS.get(e)).then(() => {
 		let n = t ? De("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	OS.set(e, n), await n, OS.get(e) !== n && await OS.get(e);
+	kS.set(e, n), await n, kS.get(e) !== n && await kS.get(e);
 }
 // sdk/src/playback.ts
-var AS = (e, t) => `${e}/${t}`, jS = class extends DS {
+var jS = (e, t) => `${e}/${t}`, MS = class extends OS {
 	volumes = /* @__PURE__ */ new Map();
 	container;
 	store;
@@ -12663,23 +12692,23 @@ var AS = (e, t) => `${e}/${t}`, jS = class extends DS {
 		super.sync(e), this.volumes.size > 0 && this.applyVolumes();
 	}
 	applyVolumes() {
-		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, AS(e, t.source)])));
+		let { slots: e, people: t } = this.store.get(), n = new Map(t.flatMap(({ id: e, tracks: t }) => t.map((t) => [t.id, jS(e, t.source)])));
 		for (let t of this.container.querySelectorAll("audio")) {
 			let r = e.find(({ mid: e }) => e === t.dataset.mid)?.track ?? "", i = this.volumes.get(n.get(r) ?? "") ?? 1;
 			t.volume = i, t.muted = i === 0;
 		}
 	}
-}, MS = 6e4, NS = 2e3, PS = /* @__PURE__ */ new Set([
+}, NS = 6e4, PS = 2e3, FS = /* @__PURE__ */ new Set([
 	"bad_request",
 	"forbidden",
 	"not_found",
 	"connector_uncertified"
-]), FS = {
+]), IS = {
 	off: "the server has no recording connector; it needs the program sotto with recording.enabled",
 	unapproved: "the recording connector has not been approved; see `sotto kms approve`",
 	unencrypted: "the meeting is not end-to-end encrypted"
 };
-function IS(e) {
+function LS(e) {
 	let [, t, n] = /^rk_([0-9a-f-]{36})\.([\w-]{43})$/.exec(e) ?? [];
 	if (!t || !n) throw TypeError("the key must be one from createRecordingKey of the server entry");
 	return {
@@ -12687,7 +12716,7 @@ function IS(e) {
 		fileKey: Uint8Array.from(atob(n.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0))
 	};
 }
-var LS = class {
+var RS = class {
 	store;
 	room;
 	attempt = null;
@@ -12695,7 +12724,7 @@ var LS = class {
 		this.store = e, this.room = t, e.subscribe(() => this.followRecorder());
 	}
 	async start(e) {
-		let t = IS(e);
+		let t = LS(e);
 		if (this.attempt) throw new l("conflict", "this client is already recording");
 		let n;
 		await new Promise((e, r) => {
@@ -12707,8 +12736,8 @@ var LS = class {
 				resolve: e,
 				reject: r
 			};
-			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), MS), this.room.startRecording(!0).then((e) => {
-				e && this.finish(i, new l("unavailable", FS[e] ?? "the recording connector does not respond"));
+			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), NS), this.room.startRecording(!0).then((e) => {
+				e && this.finish(i, new l("unavailable", IS[e] ?? "the recording connector does not respond"));
 			}, (e) => this.finish(i, e));
 		}).finally(() => clearTimeout(n));
 	}
@@ -12729,8 +12758,8 @@ var LS = class {
 		for (; this.attempt === e && e.connector === t;) try {
 			return await this.room.sendFileKey(t, e.id, e.fileKey), e.hasKey = !0, this.followRecorder();
 		} catch (t) {
-			if (PS.has(u(t).code)) return this.abandon(e, t);
-			await new Promise((e) => setTimeout(e, NS));
+			if (FS.has(u(t).code)) return this.abandon(e, t);
+			await new Promise((e) => setTimeout(e, PS));
 		}
 	}
 	abandon(e, t) {
@@ -12741,7 +12770,7 @@ var LS = class {
 	}
 };
 // sdk/src/trackstats.ts
-function RS(e, t) {
+function zS(e, t) {
 	let n = (...e) => [...t.values()].filter(({ type: t }) => e.includes(t)), r = (e, t) => Math.max(0, ...e.map((e) => Number(e[t] ?? 0))), i = (t, n) => {
 		let r = e.get(t.id);
 		return r && Math.max(0, Number(t[n]) - Number(r[n])) * 1e3 / (t.timestamp - r.timestamp) || 0;
@@ -12760,7 +12789,7 @@ function RS(e, t) {
 		audioLevel: r(n("inbound-rtp", "media-source"), "audioLevel")
 	};
 }
-function zS(e, t) {
+function BS(e, t) {
 	if ([...t.values()].some((e) => e.type === "media-source" && "audioLevel" in e) || !("replaceTrack" in e) || e.track?.kind !== "audio") return null;
 	let n = new AudioContext(), r = new AnalyserNode(n, { fftSize: 8192 }), i = n.createMediaStreamSource(new MediaStream([e.track]));
 	return i.connect(r), () => {
@@ -12769,15 +12798,15 @@ function zS(e, t) {
 	};
 }
 // sdk/src/tracks.ts
-var BS = [
+var VS = [
 	"microphone",
 	"camera",
 	"screen"
-], VS = 1e3;
-function HS(e, t = [...BS, "screen-audio"]) {
+], HS = 1e3;
+function US(e, t = [...VS, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var US = class {
+var WS = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -12786,45 +12815,45 @@ var US = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: i, publishing: a } = this.parts;
-		HS(e, n ? ["screen"] : BS), hS(t, e === "microphone" ? "audio" : "video"), n && hS(n, "audio");
+		US(e, n ? ["screen"] : VS), gS(t, e === "microphone" ? "audio" : "video"), n && gS(n, "audio");
 		for (let t of n ? [e, "screen-audio"] : [e]) if (!Ye(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
 		let o = n ? [t, n] : [t];
 		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new l("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		HS(e, BS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		US(e, VS), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		HS(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		US(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: i } = this.parts;
-		if (HS(t), n && !Ye(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
+		if (US(t), n && !Ye(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
 		let a = this.subscribing.then(async () => {
-			this.subscriptions.set(AS(e, t), n), i.subscribe();
+			this.subscriptions.set(jS(e, t), n), i.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && i.peer && await i.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = a.catch(() => void 0), await a;
 	}
 	setVolume(e, t, n) {
-		if (HS(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(AS(e, t), n), this.parts.playback.applyVolumes();
+		if (US(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(jS(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		HS(t);
+		US(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
-		let r = await n.getStats(), i = zS(n, r);
-		await new Promise((e) => setTimeout(e, VS));
-		let a = i?.(), o = n === this.findCarrier(e, t) ? RS(r, await n.getStats()) : null;
+		let r = await n.getStats(), i = BS(n, r);
+		await new Promise((e) => setTimeout(e, HS));
+		let a = i?.(), o = n === this.findCarrier(e, t) ? zS(r, await n.getStats()) : null;
 		return o && {
 			...o,
 			audioLevel: a ?? o.audioLevel
 		};
 	}
 	listSubscribed(e) {
-		let t = Ye(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(AS(e, t)) ?? this.parts.autoSubscribe;
+		let t = Ye(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(jS(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	wantsAll() {
@@ -12860,11 +12889,11 @@ var US = class {
 	}
 };
 // sdk/src/meeting.ts
-async function WS(e) {
-	let t = new GS(e);
+async function GS(e) {
+	let t = new KS(e);
 	return await t.join(), t;
 }
-var GS = class {
+var KS = class {
 	tracks;
 	data;
 	captions;
@@ -12889,7 +12918,7 @@ var GS = class {
 			microphone: r,
 			camera: i
 		}, this.server = e;
-		let { get: f, subscribe: p, dispatch: m } = Qy(On(n, "en"), kn);
+		let { get: f, subscribe: p, dispatch: m } = $y(On(n, "en"), kn);
 		this.store = {
 			get: f,
 			subscribe: p,
@@ -12897,11 +12926,11 @@ var GS = class {
 		}, m({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new _S((e) => void this.tracks.handleEnded(e));
+		}), this.media = new vS((e) => void this.tracks.handleEnded(e));
 		let h = navigator.mediaCapabilities;
 		this.publishing = new tt(this.store, this.media, {
 			codec: s,
-			scalability: Yy(s, h?.encodingInfo.bind(h)),
+			scalability: Xy(s, h?.encodingInfo.bind(h)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -12911,11 +12940,11 @@ var GS = class {
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), gt(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new jS(this.speakers, this.store), this.stay = new qy(this.store, this.publishing, this.sinks, {
+		}), gt(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new MS(this.speakers, this.store), this.stay = new Jy(this.store, this.publishing, this.sinks, {
 			socket: ke(e),
 			client: "sdk/1",
 			asksConsent: l,
-			identity: mS(e, u),
+			identity: hS(e, u),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
@@ -12928,33 +12957,33 @@ var GS = class {
 				observeEpochs: () => this.channels.startSession()
 			}
 		}, {
-			...jy,
+			...My,
 			recordingOver: (e) => this.emit("recordingEnded", { reason: e || "stopped" })
-		}), this.tracks = new US({
+		}), this.tracks = new WS({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
 			publishing: this.publishing,
 			playback: this.sinks,
 			autoSubscribe: o
-		}), this.captions = new Eb({
+		}), this.captions = new Db({
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.recorder = new LS(this.store, this.stay), this.channels = new ix(this.store, this.stay, a), this.data = new Xb(this.channels), p((e) => {
-			this.draw(e), cb(e.screen === "meeting"), this.emit("change", this);
+		}), this.recorder = new RS(this.store, this.stay), this.channels = new ax(this.store, this.stay, a), this.data = new Zb(this.channels), p((e) => {
+			this.draw(e), lb(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new nb((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new rb((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
-		Zy(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
+		Qy(() => this.stay.checkConnection(), e), addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), navigator.mediaDevices?.addEventListener("devicechange", () => void this.sinks.updateSpeaker(), { signal: e }), document.body.append(this.speakers), this.publishing.applyToken("");
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
 		try {
-			await this.stay.enter().catch(vS(this.server));
+			await this.stay.enter().catch(yS(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -13030,7 +13059,7 @@ var GS = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return qS(this.store.get());
+		return JS(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -13052,7 +13081,7 @@ var GS = class {
 		e === "speaker" ? await this.sinks.selectSpeaker(t).catch((e) => reportError(e)) : await this.publishing.selectDevice(e, t);
 	}
 	show(e, t, n = "camera") {
-		let r = KS(t, n), i = new $y(e, (t) => {
+		let r = qS(t, n), i = new eb(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -13060,7 +13089,7 @@ var GS = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(Wn(this.store.get()), KS(e, t))?.track ?? null;
+		return this.find(Wn(this.store.get()), qS(e, t))?.track ?? null;
 	}
 	agree(e) {
 		this.stay.sendConsent.agree(e);
@@ -13087,7 +13116,7 @@ var GS = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", qS(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		this.channels.handleAction(e), e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", JS(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		if (e.type === "consent" && (n.consent.pending !== r.consent.pending || n.consent.adding !== r.consent.adding) && this.emit("consent", this.pendingConsent), n.encryption.keyHolders !== r.encryption.keyHolders) {
 			let e = new Set(n.encryption.keyHolders.map((e) => e.participant));
@@ -13110,7 +13139,7 @@ var GS = class {
 		let t = Wn(e);
 		for (let [n, r] of this.pictures) {
 			let i = this.find(t, n);
-			r.show(eb(i?.of ?? "", e.encryption), i?.track ?? null);
+			r.show(tb(i?.of ?? "", e.encryption), i?.track ?? null);
 		}
 	}
 	find(e, t) {
@@ -13124,35 +13153,35 @@ var GS = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: GS,
-	Tracks: US,
-	DataExchange: Xb,
-	Captions: Eb
+	Meeting: KS,
+	Tracks: WS,
+	DataExchange: Zb,
+	Captions: Db
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
-var KS = (e, t) => t === "screen" ? `${e}/screen` : e, qS = ({ link: e, media: t }) => ({
+var qS = (e, t) => t === "screen" ? `${e}/screen` : e, JS = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
 // sdk/src/links.ts
-async function JS({ server: e, room: t, hostToken: n }) {
-	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(vS(e))).hostToken;
+async function YS({ server: e, room: t, hostToken: n }) {
+	return (await p(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(yS(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var YS = {
+var XS = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, XS = 18e5, ZS = class {
+}, ZS = 18e5, QS = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < XS || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < ZS || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -13167,8 +13196,8 @@ var YS = {
 			at: Date.now()
 		});
 	}
-}, QS = (e) => Math.min(6e4, 1e3 * e / 3);
-function $S(e, t, n = globalThis) {
+}, $S = (e) => Math.min(6e4, 1e3 * e / 3);
+function eC(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -13180,7 +13209,7 @@ function $S(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var eC = 100, tC = 20, nC = class {
+var tC = 100, nC = 20, rC = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -13198,7 +13227,7 @@ var eC = 100, tC = 20, nC = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === eC) {
+		if (!this.collecting || this.collecting.uris.length === tC) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -13208,7 +13237,7 @@ var eC = 100, tC = 20, nC = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		await new Promise((e) => setTimeout(e, tC)), this.collecting?.uris === e && (this.collecting = null);
+		await new Promise((e) => setTimeout(e, nC)), this.collecting?.uris === e && (this.collecting = null);
 		try {
 			return await this.sendMany(e);
 		} catch (e) {
@@ -13217,15 +13246,15 @@ var eC = 100, tC = 20, nC = class {
 		}
 	}
 };
-function rC(e, t) {
-	let n = new nC(`kms://${e}/keys/`, async (e) => {
+function iC(e, t) {
+	let n = new rC(`kms://${e}/keys/`, async (e) => {
 		let n = (await t("/keys", { keyUris: e })).keys;
 		return new Map(n?.map((e) => [e.uri, e]));
 	});
 	return (e) => n.request(e, async () => (await t(e)).key);
 }
-function iC(e, t) {
-	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new nC(n, async (e) => {
+function aC(e, t) {
+	let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new rC(n, async (e) => {
 		let { resourceIds: n = "" } = await t("/resources", {
 			mark: "direct",
 			resourceIds: S(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
@@ -13235,7 +13264,7 @@ function iC(e, t) {
 	return (e) => i.request(e, () => t(e, { mark: "direct" }));
 }
 // src/lib/account/kms.ts
-var aC = {
+var oC = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -13245,7 +13274,7 @@ var aC = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, oC = class {
+}, sC = class {
 	caller;
 	asking;
 	fetchKey;
@@ -13253,7 +13282,7 @@ var aC = {
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.markDirect = iC(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = rC(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Wx({
+		this.caller = n, this.markDirect = aC(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = iC(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Gx({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -13266,13 +13295,13 @@ var aC = {
 		});
 	}
 	async createKeys(e, t) {
-		return dC(await this.ask("create", "/keys", {
+		return fC(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return fC((await this.ask("retrieve", e)).key);
+		return pC((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = C(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
@@ -13283,12 +13312,12 @@ var aC = {
 		};
 	}
 	async bindKey(e, t) {
-		return fC((await this.ask("update", e, { resourceUri: t })).key);
+		return pC((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...cC(t),
+			...lC(t),
 			more: !0
 		}));
 	}
@@ -13301,7 +13330,7 @@ var aC = {
 			after: t
 		} : n);
 		return {
-			...cC(r),
+			...lC(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -13309,7 +13338,7 @@ var aC = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return dC(await this.ask("retrieve", `${e}/keys`, t));
+		return fC(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -13357,7 +13386,7 @@ var aC = {
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new l(n, r);
-		return String(sC(t).output);
+		return String(cC(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -13366,10 +13395,10 @@ var aC = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = cC(e), n = [...t.authorizations];
+		let t = lC(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = cC(e).authorizations;
-			if (n.push(...i), n.length > lC) throw new l("internal", `more than ${lC} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = lC(e).authorizations;
+			if (n.push(...i), n.length > uC) throw new l("internal", `more than ${uC} users`);
 			r = e.more && i.length > 0;
 		}
 		return {
@@ -13397,7 +13426,7 @@ var aC = {
 			requestId: El(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), sC(await this.reach(t))) : sC(n);
+		return n.status === 499 ? (this.asking.close(), cC(await this.reach(t))) : cC(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -13422,23 +13451,23 @@ var aC = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", sC(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", cC(o), this.shown = i;
 	}
 };
-function sC(e) {
+function cC(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
 	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new l(i ?? aC[t] ?? "internal", n.slice(r.length));
+	throw new l(i ?? oC[t] ?? "internal", n.slice(r.length));
 }
-var cC = (e) => ({
-	...uC,
+var lC = (e) => ({
+	...dC,
 	...e.resource
-}), lC = 5e4, uC = {
+}), uC = 5e4, dC = {
 	keyUris: [],
 	authorizations: []
-}, dC = (e) => Promise.all((e.keys ?? []).map(fC));
-async function fC(e) {
+}, fC = (e) => Promise.all((e.keys ?? []).map(pC));
+async function pC(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -13446,7 +13475,7 @@ async function fC(e) {
 	};
 }
 // src/lib/account/pending.ts
-var pC = class {
+var mC = class {
 	host;
 	device = null;
 	reserved = null;
@@ -13479,7 +13508,7 @@ var pC = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = this.reserved = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, mC = "/v1/session/wipe", hC = class {
+}, hC = "/v1/session/wipe", gC = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -13504,20 +13533,20 @@ var pC = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", mC, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", hC, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase(), await e.delete("signIn"), await e.delete("hosts");
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", mC, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", hC, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
-}, gC = 1e4, _C = 2e3, vC = 6e5, yC = 1500, bC = /^\/api\/v1\/(?!messaging\/(?!phone))/, xC = class {
+}, _C = 1e4, vC = 2e3, yC = 6e5, bC = 1500, xC = /^\/api\/v1\/(?!messaging\/(?!phone))/, SC = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = YS;
+	state = XS;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -13530,10 +13559,10 @@ var pC = class {
 	isStopped = !1;
 	lastActivity = 0;
 	wipe;
-	enrollment = new ZS();
+	enrollment = new QS();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new hC({
+		this.with = e, this.wipe = new gC({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -13545,7 +13574,7 @@ var pC = class {
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new pC({
+		}, this.pendingSignIn = new mC({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -13652,7 +13681,7 @@ var pC = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await SC(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await CC(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -13663,15 +13692,15 @@ var pC = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await SC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => fS(C(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await CC(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => pS(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !bC.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (r || !xC.test(t) ? this.fresh(r) : this.refreshIfReachable()), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
 			dpop: await Tl(a, {
@@ -13684,13 +13713,13 @@ var pC = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + vC ? null : Al(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + yC ? null : Al(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return rS(await this.describeIssuerSource(e));
+		return iS(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return pS(await this.describeIssuerSource(e), t);
+		return mS(await this.describeIssuerSource(e), t);
 	}
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -13703,7 +13732,7 @@ var pC = class {
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < gC)) {
+		if (!(Date.now() - this.checked < _C)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => this.authorized("GET", "/v1/me")).catch(() => {});
 		}
@@ -13721,7 +13750,7 @@ var pC = class {
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < _C)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < vC)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -13758,7 +13787,7 @@ var pC = class {
 	async connectKms(e, t) {
 		let { kms: n } = await this.organisation(e);
 		if (!n) throw new l("no_keys");
-		let r = new oC(lS(n), this.with.origin, t, this.with.connect);
+		let r = new sC(uS(n), this.with.origin, t, this.with.connect);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -13772,26 +13801,26 @@ var pC = class {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await sS(this.with.fetch);
+		let e = await cS(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new l("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await dS(t),
+				offered: await fS(t),
 				isPinned: !0
 			}
 		}), new l("identity_changed");
 		let i = await this.with.vault.get("trust");
-		this.known || this.trust(i ?? t), n === "matches" && i && uS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await dS(this.known) });
+		this.known || this.trust(i ?? t), n === "matches" && i && dS(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await fS(this.known) });
 		let a = this.known;
-		return uS(a, t) || await this.doubt(await dS(a), t), this.show({ service: "there" }), a;
+		return dS(a, t) || await this.doubt(await fS(a), t), this.show({ service: "there" }), a;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await dS(t)
+			offered: await fS(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -13802,7 +13831,7 @@ var pC = class {
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed || this.state.unverifiedService) throw new l("identity_changed");
-		return this.identity ??= new Qx(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new $x(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -13818,7 +13847,7 @@ var pC = class {
 		}
 	}
 	async refreshIfReachable() {
-		let e = yC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = bC - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
 			await Promise.race([this.fresh().catch(() => void 0), new Promise((n) => {
@@ -13837,7 +13866,7 @@ var pC = class {
 			try {
 				return await this.keep(await this.renewed(e));
 			} catch (t) {
-				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof Jx ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+				throw ["unauthorized", "sign_in_failed"].includes(u(t).code) && (await this.end(t instanceof Yx ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		}));
 	}
@@ -13853,18 +13882,18 @@ var pC = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (qx(e.user.id)) return CC(await this.request("POST", "/v1/session/key", {
+		if (Jx(e.user.id)) return wC(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return CC(await this.request("POST", a, {
+		return wC(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(CC(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(wC(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -13891,18 +13920,18 @@ var pC = class {
 	}
 	plan() {
 		clearTimeout(this.timer);
-		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - QS(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - $S(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
 		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && !this.isStopped && (this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < e.renewAt) return this.plan();
-			this.timer = setTimeout(() => this.plan(), gC), this.fresh().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), _C), this.fresh().catch(() => void 0);
 		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await nS(e) : ""
+			fingerprint: e ? await rS(e) : ""
 		};
 	}
 	show(e) {
@@ -13911,8 +13940,8 @@ var pC = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, SC = (e) => Promise.all(e.map(async (e) => S(await ae(e))));
-function CC(e, t, n) {
+}, CC = (e) => Promise.all(e.map(async (e) => S(await ae(e))));
+function wC(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -13921,17 +13950,17 @@ function CC(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function wC(e, t, n = {}) {
+async function TC(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-function TC(e) {
+function EC(e) {
 	return new TextDecoder().decode(C(e.split(".")[1] ?? "")).includes("\"unc\":");
 }
-var EC = class {
+var DC = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -13939,8 +13968,8 @@ var EC = class {
 	}
 	async readOwn() {
 		let e = await this.host.vault.get("session");
-		if (!e || !TC(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await wC(await this.host.keys(), "get-sign-in");
+		if (!e || !EC(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await TC(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => u(e).code);
@@ -13958,7 +13987,7 @@ var EC = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => wC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
+		if (!await this.useConfirmer((e) => TC(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -13972,7 +14001,7 @@ var EC = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await wC(r, "get-sign-in")).waiting === 0) continue;
+				if ((await TC(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -13984,7 +14013,7 @@ var EC = class {
 		let e = await this.host.vault.get("session");
 		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
 	}
-}, DC = class {
+}, OC = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -14028,7 +14057,7 @@ var EC = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, OC = "/api/v1/messaging", kC = 65536, AC = 1e4, jC = 1e3, MC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), NC = (e) => e.slice(e.lastIndexOf("@") + 1), PC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, FC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), IC = 3e3, LC = 5e3, RC = (e, t) => `${e}/${t}`, zC = class {
+}, kC = "/api/v1/messaging", AC = 65536, jC = 1e4, MC = 1e3, NC = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), PC = (e) => e.slice(e.lastIndexOf("@") + 1), FC = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, IC = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), LC = 3e3, RC = 5e3, zC = (e, t) => `${e}/${t}`, BC = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -14047,17 +14076,17 @@ var EC = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: RC(e, t),
+			key: zC(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < IC || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < LC || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(RC(e, t))?.keys() ?? []];
+		return [...this.typists.get(zC(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -14102,13 +14131,13 @@ var EC = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = RC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), LC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = zC(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), RC)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, BC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, VC = new Map(Object.entries({
+}, VC = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, HC = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -14130,23 +14159,23 @@ var EC = class {
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function HC(e) {
-	return [...e.normalize("NFKD").replace(BC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => VC.get(e) ?? e).join("").toLowerCase();
-}
 function UC(e) {
-	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !HC(e);
+	return [...e.normalize("NFKD").replace(VC, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => HC.get(e) ?? e).join("").toLowerCase();
 }
-var WC = class {
+function WC(e) {
+	let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
+	return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !UC(e);
+}
+var GC = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = HC(t);
+		let n = UC(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(HC(e))?.size ?? 0) > 1 || UC(e);
+		return (this.bearers.get(UC(e))?.size ?? 0) > 1 || WC(e);
 	}
-}, GC = 3e4, KC = 1e3, qC = 4e3, JC = 6, YC = /* @__PURE__ */ new Set([
+}, KC = 3e4, qC = 1e3, JC = 4e3, YC = 6, XC = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -14156,19 +14185,19 @@ var WC = class {
 	"browser_storage",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => u(e).code === t, XC = (e) => YC.has(u(e).code);
-function ZC(e) {
-	return Math.min(200 * 2 ** e, qC) * (.5 + Math.random() / 2);
+]), Z = (e, t) => u(e).code === t, ZC = (e) => XC.has(u(e).code);
+function QC(e) {
+	return Math.min(200 * 2 ** e, JC) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!XC(e) || t + 1 === JC) throw e;
-		await new Promise((e) => setTimeout(e, ZC(t)));
+		if (!ZC(e) || t + 1 === YC) throw e;
+		await new Promise((e) => setTimeout(e, QC(t)));
 	}
 }
-var QC = class {
+var $C = class {
 	backend;
 	nonce = "";
 	onOverdue;
@@ -14176,7 +14205,7 @@ var QC = class {
 		this.backend = e;
 	}
 	watchRequest(e) {
-		let t = setTimeout(() => this.onOverdue?.(), KC);
+		let t = setTimeout(() => this.onOverdue?.(), qC);
 		return e.finally(() => clearTimeout(t));
 	}
 	call(e, t, n) {
@@ -14194,8 +14223,8 @@ var QC = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + OC + t, {
-			signal: AbortSignal.timeout(GC),
+		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + kC + t, {
+			signal: AbortSignal.timeout(KC),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -14217,7 +14246,7 @@ var QC = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, OC + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, kC + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -14227,22 +14256,22 @@ var QC = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, $C = "@xmpp.invalid", ew = 256, tw = (e) => e.endsWith($C);
-function nw(e) {
+}, ew = "@xmpp.invalid", tw = 256, nw = (e) => e.endsWith(ew);
+function rw(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${$C}`;
-	return n.length > ew ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${ew}`;
+	return n.length > tw ? "" : n;
 }
-function rw(e) {
+function iw(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return tw(e) && nw(t) === e ? t : "";
+		return nw(e) && rw(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
-function iw(e) {
+function aw(e) {
 	let { condition: t, detail: n } = e ?? {};
 	return typeof t == "string" && typeof n == "string" ? {
 		condition: t,
@@ -14250,17 +14279,17 @@ function iw(e) {
 	} : void 0;
 }
 // src/lib/messaging/directory.ts
-var aw = 200, ow = 320, sw = 16, cw = 5e3, lw = class {
+var ow = 200, sw = 320, cw = 16, lw = 5e3, uw = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
-	namesakes = new WC();
+	namesakes = new GC();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${NC(e.backend.account)}`;
+		this.services = e, this.suffix = `@${PC(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -14269,13 +14298,13 @@ var aw = 200, ow = 320, sw = 16, cw = 5e3, lw = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= ow && !tw(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(rw).map((e) => ({
+		let t = e.filter((e) => e.length <= sw && !nw(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(iw).map((e) => ({
 			account: e,
-			name: rw(e),
+			name: iw(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += aw) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + aw)))));
+		for (let e = 0; e < t.length; e += ow) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + ow)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -14300,8 +14329,8 @@ var aw = 200, ow = 320, sw = 16, cw = 5e3, lw = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += aw) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + aw)));
+		for (let e = 0; e < t.length; e += ow) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + ow)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -14309,13 +14338,13 @@ var aw = 200, ow = 320, sw = 16, cw = 5e3, lw = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(NC)])].slice(0, sw), n = (e) => t.indexOf(NC(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(PC)])].slice(0, cw), n = (e) => t.indexOf(PC(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, cw));
+			}, lw));
 		}
 	}
 	remember(e) {
@@ -14332,8 +14361,8 @@ var aw = 200, ow = 320, sw = 16, cw = 5e3, lw = class {
 		for (let [n, r] of t.entries()) this.cache.set(r.account, r), this.namesakes.add(r.account, r.name), e[n]?.sharedName && this.withSharedName.add(r.account);
 		return t;
 	}
-}, uw = 2 ** 31, dw = 4 << 20, fw = 12, pw = 255, mw = (e) => Math.max(1, Math.ceil(e / dw));
-function hw(e) {
+}, dw = 2 ** 31, fw = 4 << 20, pw = 12, mw = 255, hw = (e) => Math.max(1, Math.ceil(e / fw));
+function gw(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: ie(t),
@@ -14341,68 +14370,68 @@ function hw(e) {
 		size: e
 	};
 }
-function gw(e = []) {
+function _w(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function _w(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > pw ? [
+function vw(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > mw ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var vw = (e) => typeof e == "object" && e ? e : {}, yw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function bw(e) {
-	let { id: t, key: n, size: r } = vw(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && yw(r, 0, uw) ? {
+var yw = (e) => typeof e == "object" && e ? e : {}, bw = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function xw(e) {
+	let { id: t, key: n, size: r } = yw(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && bw(r, 0, dw) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function xw(e) {
-	let [t, { width: n, height: r }] = [bw(e), vw(e)];
-	return t && t.size <= 524288 && yw(n, 1, 1024) && yw(r, 1, 1024) ? {
+function Sw(e) {
+	let [t, { width: n, height: r }] = [xw(e), yw(e)];
+	return t && t.size <= 524288 && bw(n, 1, 1024) && bw(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function Sw(e) {
+function Cw(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = vw(e), [i, a] = [bw(e), xw(r)];
+		let { name: t, type: n, preview: r } = yw(e), [i, a] = [xw(e), Sw(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: _w(t),
+			name: vw(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function Cw({ id: e, size: t }, n) {
+function ww({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var ww = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function Tw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(fw));
+var Tw = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function Ew(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(pw));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Cw(e, t)
-	}, await ww(e, "encrypt"), n)));
+		additionalData: ww(e, t)
+	}, await Tw(e, "encrypt"), n)));
 }
-async function Ew(e, t, n) {
+async function Dw(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, fw),
-		additionalData: Cw(e, t)
-	}, i = await crypto.subtle.decrypt(r, await ww(e, "decrypt"), n.subarray(fw)).catch(() => null);
+		iv: n.subarray(0, pw),
+		additionalData: ww(e, t)
+	}, i = await crypto.subtle.decrypt(r, await Tw(e, "decrypt"), n.subarray(pw)).catch(() => null);
 	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(i);
 }
 // src/lib/messaging/callcontent.ts
-function Dw(e) {
+function Ow(e) {
 	let { kind: t, lines: n, parts: r, id: i, key: a } = e ?? {};
 	return t === "card" ? { kind: t } : t === "chat" && Array.isArray(n) ? {
 		kind: t,
@@ -14410,17 +14439,17 @@ function Dw(e) {
 	} : t === "transcript" && typeof r == "number" ? {
 		kind: t,
 		parts: r
-	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : MC(i) && /^[\w-]{43}$/.test(a)) ? {
+	} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : NC(i) && /^[\w-]{43}$/.test(a)) ? {
 		kind: t,
 		id: i,
 		key: a
 	} : null;
 }
 // src/lib/messaging/envelope.ts
-var Ow = "sotto messaging 1", kw = 128, Aw = 12, jw = 16, Mw = 64;
-function Nw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var kw = "sotto messaging 1", Aw = 128, jw = 12, Mw = 16, Nw = 64;
+function Pw({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		Ow,
+		kw,
 		e,
 		t,
 		n,
@@ -14428,19 +14457,19 @@ function Nw({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function Pw(e) {
+function Fw(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${Ow} content`)
+		info: v(`${kw} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function Fw(e) {
+async function Iw(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -14452,22 +14481,22 @@ async function Fw(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function Iw(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / kw) * kw).fill(32);
+function Lw(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / Aw) * Aw).fill(32);
 	return n.set(t), n;
 }
-function Lw(e) {
-	return Aw + Iw(e).length + jw;
+function Rw(e) {
+	return jw + Lw(e).length + Mw;
 }
-async function Rw(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Aw)), i = await crypto.subtle.encrypt({
+async function zw(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(jw)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Nw(t)
-	}, e, Iw(n));
+		additionalData: Pw(t)
+	}, e, Lw(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function zw(e) {
+function Bw(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -14476,54 +14505,54 @@ function zw(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > Mw) return null;
+		if ("[{".includes(e) && ++r > Nw) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function Bw(e, t, n) {
+async function Vw(e, t, n) {
 	try {
 		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, Aw),
-			additionalData: Nw(t)
+			iv: r.subarray(0, jw),
+			additionalData: Pw(t)
 		};
-		return zw(await crypto.subtle.decrypt(i, e, r.subarray(Aw)));
+		return Bw(await crypto.subtle.decrypt(i, e, r.subarray(jw)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var Vw = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function Hw(e) {
+var Hw = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function Uw(e) {
 	let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-	return Vw(t) && Vw(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+	return Hw(t) && Hw(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 		sequence: t,
 		thread: n,
 		sender: r,
 		id: i
 	} : void 0;
 }
-function Uw({ sender: e, thread: t, sequence: n }, r, i) {
+function Ww({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> \u21a9 <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
-function Ww(e, t) {
+function Gw(e, t) {
 	let { text: n, quote: r } = e;
 	if (!r) return e;
 	let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-	return !a || i !== Uw(r, t, a) ? e : {
+	return !a || i !== Ww(r, t, a) ? e : {
 		...e,
 		text: n.slice(0, -i.length).replace(/\n\n$/, "")
 	};
 }
 // src/lib/messaging/source.ts
-var Gw = 80, Kw = 320, qw = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function Jw({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return qw(i) ? e === i && t === "message" && !n && !r : !qw(e);
+var Kw = 80, qw = 320, Jw = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function Yw({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return Jw(i) ? e === i && t === "message" && !n && !r : !Jw(e);
 }
-function Yw(e, { userId: t, clientId: n = "" }) {
-	if (!e || !qw(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? Kw : Gw).join("") } : {};
+function Xw(e, { userId: t, clientId: n = "" }) {
+	if (!e || !Jw(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? qw : Kw).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -14535,14 +14564,14 @@ function Yw(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var Xw = 32, Zw = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function Qw(e) {
+var Zw = 32, Qw = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function $w(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = Dw(e.call), a = Sw(e.files), o = Hw(e.quote), s = iw(e.undelivered);
+	let i = Ow(e.call), a = Cw(e.files), o = Uw(e.quote), s = aw(e.undelivered);
 	return {
 		text: t,
-		mentions: Zw(n),
+		mentions: Qw(n),
 		...i && { call: i },
 		...o && { quote: o },
 		...s && { undelivered: s },
@@ -14551,26 +14580,26 @@ function Qw(e) {
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function $w(e) {
-	if (Lw(e) > 65536) throw new l("too_large", `a message has at most ${kC} bytes of ciphertext`);
+function eT(e) {
+	if (Rw(e) > 65536) throw new l("too_large", `a message has at most ${AC} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions");
 }
-function eT(e) {
+function tT(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function tT(e, t, n, { sender: r, content: i }) {
-	let a = Zw((await e.open({
-		...eT(n),
+async function nT(e, t, n, { sender: r, content: i }) {
+	let a = Qw((await e.open({
+		...tT(n),
 		resource: t,
 		sender: r
 	}, i))?.emoji);
-	return [...new Set(a)].filter((e) => e && e.length <= Xw);
+	return [...new Set(a)].filter((e) => e && e.length <= Zw);
 }
-async function nT(e, t, n) {
+async function rT(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -14580,10 +14609,10 @@ async function nT(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: await tT(e, t, n, r)
+		emoji: await nT(e, t, n, r)
 	})))]), p = /* @__PURE__ */ new Map();
 	for (let { account: e, emoji: t } of f) for (let n of t) p.set(n, [...p.get(n) ?? [], e]);
-	let m = Qw(d), h = !!n.deletedBy;
+	let m = $w(d), h = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -14601,11 +14630,11 @@ async function nT(e, t, n) {
 		...n.reactionsVersion ? { reactionsVersion: n.reactionsVersion } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && qw(s) && { webhook: d.webhook }
+		...d && Jw(s) && { webhook: d.webhook }
 	};
 }
 // src/lib/messaging/reactions.ts
-var rT = 16, iT = class {
+var iT = 16, aT = class {
 	services;
 	path;
 	resource;
@@ -14618,7 +14647,7 @@ var rT = 16, iT = class {
 	}
 	select(e) {
 		let t = e.reactionsVersion ? this.copies.get(e.sequence) : void 0;
-		return t ? oT(t, e.reactions) : e.reactions;
+		return t ? sT(t, e.reactions) : e.reactions;
 	}
 	async load(e) {
 		e.reactionsVersion && await this.enqueue(this.obtainCopy(e));
@@ -14626,9 +14655,9 @@ var rT = 16, iT = class {
 	async complete(e) {
 		if (!e.reactionsVersion) return e;
 		let t = this.obtainCopy(e);
-		return await this.enqueue(t).catch(aT), {
+		return await this.enqueue(t).catch(oT), {
 			...e,
-			reactions: oT(t, e.reactions)
+			reactions: sT(t, e.reactions)
 		};
 	}
 	async apply(e, t) {
@@ -14639,9 +14668,9 @@ var rT = 16, iT = class {
 			version: r,
 			reactionsVersion: r
 		} : void 0;
-		return a && (n.message = a), await this.enqueue(n, t).catch(aT), a && {
+		return a && (n.message = a), await this.enqueue(n, t).catch(oT), a && {
 			...a,
-			reactions: oT(n, a.reactions)
+			reactions: sT(n, a.reactions)
 		};
 	}
 	discard(e = 0, t = Infinity) {
@@ -14658,7 +14687,7 @@ var rT = 16, iT = class {
 		};
 		n > i.message.version && (i.message = e), r <= i.version && (i.version = Math.max(i.version, n)), i.wanted = Math.max(i.wanted, r), this.copies.delete(t), this.copies.set(t, i);
 		let [a = 0] = this.copies.keys();
-		return this.copies.size > rT && !this.services.backend.defersReactions && this.copies.delete(a), i;
+		return this.copies.size > iT && !this.services.backend.defersReactions && this.copies.delete(a), i;
 	}
 	enqueue(e, t) {
 		let n = e.queue.then(async () => {
@@ -14677,7 +14706,7 @@ var rT = 16, iT = class {
 	async applyPage(e, { changes: t, version: n, more: r }) {
 		let i = await Q(() => Promise.all(t.map(async ({ sender: t, content: n }) => ({
 			sender: t,
-			emoji: n ? await tT(this.services.backend.keyring, this.resource, e.message, {
+			emoji: n ? await nT(this.services.backend.keyring, this.resource, e.message, {
 				sender: t,
 				content: n
 			}) : []
@@ -14686,10 +14715,10 @@ var rT = 16, iT = class {
 		e.version = Math.max(e.version, n), e.isLoaded ||= !r, e.merged = void 0, this.services.changed();
 	}
 };
-function aT(e) {
+function oT(e) {
 	if (!Z(e, "not_found")) throw e;
 }
-function oT(e, t) {
+function sT(e, t) {
 	if (e.merged?.carried === t) return e.merged.all;
 	let n = new Map([...t].map(([e, t]) => [e, [...t]])), r = new Set([...t.values()].flat());
 	for (let [t, i] of e.emoji) if (!r.has(t)) for (let e of i) n.has(e) || n.set(e, []), n.get(e)?.push(t);
@@ -14699,9 +14728,9 @@ function oT(e, t) {
 	}, n;
 }
 // src/lib/messaging/zip.ts
-var sT = 65535, cT = 4294967295, lT = 20, uT = 45, dT = 8, fT = 2056, pT;
-function mT(e, t) {
-	let n = pT ??= Int32Array.from({ length: 256 }, (e, t) => {
+var cT = 65535, lT = 4294967295, uT = 20, dT = 45, fT = 8, pT = 2056, mT;
+function hT(e, t) {
+	let n = mT ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -14709,7 +14738,7 @@ function mT(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function hT(e) {
+function gT(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -14719,7 +14748,7 @@ function hT(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* gT(e) {
+async function* _T(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -14727,41 +14756,41 @@ async function* gT(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* _T(e, t) {
-	let n = $(2, fT, dT, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
+async function* vT(e, t) {
+	let n = $(2, pT, fT, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = v(t.name), a = y($(4, 67324752), $(2, lT), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), a = y($(4, 67324752), $(2, uT), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield a;
 		let [o, s, c] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) o = mT(o, e), s += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = hT(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of gT(hT(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
-		if (Math.max(s, c) >= cT) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of _T(gT(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
+		if (Math.max(s, c) >= lT) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, o, c, s);
 		yield d;
-		let f = i >= cT ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? uT : lT;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, cT)), e, f)), i += a.length + c + d.length;
+		let f = i >= lT ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? dT : uT;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, lT)), e, f)), i += a.length + c + d.length;
 	}
-	yield* r, yield vT(r.length, r.reduce((e, t) => e + t.length, 0), i);
+	yield* r, yield yT(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
-function vT(e, t, n) {
-	let r = Math.min(e, sT), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, cT), Math.min(n, cT)), $(2, 0));
-	return e < sT && t < cT && n < cT ? i : y($(4, 101075792), $(8, 44), $(2, uT, uT), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function yT(e, t, n) {
+	let r = Math.min(e, cT), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, lT), Math.min(n, lT)), $(2, 0));
+	return e < cT && t < lT && n < lT ? i : y($(4, 101075792), $(8, 44), $(2, dT, dT), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/lib/messaging/export.ts
-var yT = 1, bT = "the content cannot be decrypted";
-function xT(e) {
+var bT = 1, xT = "the content cannot be decrypted";
+function ST(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var ST = (e) => e.length > 0 ? e : void 0;
-async function* CT(e, t = []) {
+var CT = (e) => e.length > 0 ? e : void 0;
+async function* wT(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var wT = class {
+var TT = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -14771,7 +14800,7 @@ var wT = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return hT(_T(this.listEntries(e, t), this.started));
+		return gT(vT(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -14799,7 +14828,7 @@ var wT = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: CT(a, n)
+					content: wT(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -14809,7 +14838,7 @@ var wT = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: yT,
+			format: bT,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -14817,7 +14846,7 @@ var wT = class {
 		};
 		yield {
 			name: "export.json",
-			content: CT({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: wT({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -14828,13 +14857,13 @@ var wT = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: o || void 0,
-				error: a ? bT : void 0
+				error: a ? xT : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (o && u(e).code === "forbidden") return [];
 				throw e;
 			})).map(({ account: e }) => e);
 			for (let e of t.members) this.accounts.add(e);
-			let s = new iT({
+			let s = new aT({
 				...this.services,
 				backend: {
 					...this.services.backend,
@@ -14852,10 +14881,10 @@ var wT = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* gT(e.files.open(t));
+			yield* _T(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = u(e);
-			if (XC(e) || t === "unauthorized") throw e;
+			if (ZC(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -14865,7 +14894,7 @@ var wT = class {
 		for (let e of [a, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${xT(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${ST(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -14885,14 +14914,14 @@ var wT = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: ST(f),
+			accounts: CT(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: ST(h),
-			error: t.unreadable ? bT : void 0
+			files: CT(h),
+			error: t.unreadable ? xT : void 0
 		};
 	}
-}, TT = class {
+}, ET = class {
 	space;
 	transport;
 	report;
@@ -14966,7 +14995,7 @@ var wT = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function ET({ kms: e }, t, n) {
+async function DT({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
@@ -14975,7 +15004,7 @@ async function ET({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/refusal.ts
-var DT = [
+var OT = [
 	[
 		"forbidden",
 		/a contact rule of /,
@@ -14997,17 +15026,17 @@ var DT = [
 		"too_many_mentions"
 	]
 ];
-function OT(e) {
+function kT(e) {
 	let { code: t, message: n } = u(e);
-	return DT.find(([e, r]) => t === e && r.test(n))?.[2];
+	return OT.find(([e, r]) => t === e && r.test(n))?.[2];
 }
 // src/lib/messaging/outbox.ts
-var kT = /* @__PURE__ */ new Set([
+var AT = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), AT = (e) => XC(e) || kT.has(u(e).code), jT = class {
+]), jT = (e) => ZC(e) || AT.has(u(e).code), MT = class {
 	store;
 	submit;
 	changed;
@@ -15063,8 +15092,8 @@ var kT = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (AT(e)) throw e;
-				return this.store.setError(t, u(e).code, OT(e));
+				if (jT(e)) throw e;
+				return this.store.setError(t, u(e).code, kT(e));
 			}), this.backoffs.delete(n);
 		} catch {
 			this.backOff(n);
@@ -15079,9 +15108,9 @@ var kT = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, ZC(t.failures++));
+		}, QC(t.failures++));
 	}
-}, MT = class {
+}, NT = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -15110,28 +15139,28 @@ var kT = /* @__PURE__ */ new Set([
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, NT = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), PT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", FT = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
-function IT(e) {
+}, PT = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), FT = "(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e]", IT = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u;
+function LT(e) {
 	let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
 	return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
 }
-function LT(e) {
+function RT(e) {
 	let t = 0;
 	for (; /\p{Nd}/u.test(String.fromCodePoint(e - t - 1));) t++;
 	return String(t % 10);
 }
-var RT = 96, zT = 4, BT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", VT = RegExp(`(\\p{Script=Han})(${BT}?)`, "gu"), HT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), UT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), WT = RegExp(`(?<=..)(?:${UT.join("|")})$`, "u");
-function GT(e) {
-	if (FT.test(e) || IT(e)) return "";
-	if (/\p{Nd}/u.test(e)) return LT(e.codePointAt(0));
+var zT = 96, BT = 4, VT = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", HT = RegExp(`(\\p{Script=Han})(${VT}?)`, "gu"), UT = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), WT = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), GT = RegExp(`(?<=..)(?:${WT.join("|")})$`, "u");
+function KT(e) {
+	if (IT.test(e) || LT(e)) return "";
+	if (/\p{Nd}/u.test(e)) return RT(e.codePointAt(0));
 	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - RT)), NT.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - zT)), PT.get(t) ?? t.replace("ß", "ss");
 }
-var KT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, GT);
-function qT(e) {
+var qT = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, KT);
+function JT(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : KT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : qT(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -15139,12 +15168,12 @@ function qT(e) {
 		offsets: [...r, e.length]
 	};
 }
-function JT(e) {
-	let t = e.replace(WT, "");
-	return t.length >= zT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(VT)?.length ?? 0) < 2 ? t : t.replace(VT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${BT}?` : n);
+function YT(e) {
+	let t = e.replace(GT, "");
+	return t.length >= BT && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(HT)?.length ?? 0) < 2 ? t : t.replace(HT, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${VT}?` : n);
 }
 // src/lib/messaging/matches.ts
-var YT = `${[
+var XT = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -15153,12 +15182,12 @@ var YT = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, XT = `(?![${YT}])[\\p{L}\\p{Nd}]\\p{M}*`, ZT = RegExp(`^${XT}`, "u"), QT = RegExp(`${XT}$`, "u"), $T = /[^][\p{M}\uff9e\uff9f]*/gu, eE = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), tE = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function nE(e, t) {
-	let n = t.map(eE).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (ZT.test(e) ? `(?<!${XT})` : "") + tE(e) + (QT.test(e) ? `(?!\\p{M}|${XT})` : ""));
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, ZT = `(?![${XT}])[\\p{L}\\p{Nd}]\\p{M}*`, QT = RegExp(`^${ZT}`, "u"), $T = RegExp(`${ZT}$`, "u"), eE = /[^][\p{M}\uff9e\uff9f]*/gu, tE = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), nE = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function rE(e, t) {
+	let n = t.map(tE).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (QT.test(e) ? `(?<!${ZT})` : "") + nE(e) + ($T.test(e) ? `(?!\\p{M}|${ZT})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll($T)) for (r += eE(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(eE)) for (r += tE(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -15173,55 +15202,55 @@ function nE(e, t) {
 	return a;
 }
 // src/lib/messaging/variants.ts
-var rE = 3, iE = /^(?:[stdm]|ll|re|ve|)$/, aE = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
-function oE(e) {
+var iE = 3, aE = /^(?:[stdm]|ll|re|ve|)$/, oE = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function sE(e) {
 	let [t = "", ...n] = e.split("'"), r = n.join("'");
 	if (n.length > 0) return [
 		t.length > 1 && r !== "t" ? t : "",
 		r,
 		...n
-	].filter((e) => !iE.test(e));
+	].filter((e) => !aE.test(e));
 	let i = [e];
-	for (let e of HT) {
+	for (let e of UT) {
 		let t = i.at(-1);
-		t.startsWith(e) && t.length > rE && i.push(t.slice(e.length));
+		t.startsWith(e) && t.length > iE && i.push(t.slice(e.length));
 	}
 	return i.slice(1);
 }
-function sE(e) {
+function cE(e) {
 	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
-	return n === t ? [] : [KT(n)];
+	return n === t ? [] : [qT(n)];
 }
-function cE(e, t) {
-	let n = KT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(aE, "");
-	return sE(e).concat(r === n ? [] : r);
+function lE(e, t) {
+	let n = qT(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(oE, "");
+	return cE(e).concat(r === n ? [] : r);
 }
 // src/lib/messaging/localquery.ts
-var lE = 3, uE = 7, dE = 4, fE = 7, pE = `(?:(?![${YT}])[\\p{L}\\p{Nd}]\\p{M}*)`, mE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", hE = new RegExp([
-	`([${YT}][${YT}\\p{Variation_Selector}\\u200b]*)`,
+var uE = 3, dE = 7, fE = 4, pE = 7, mE = `(?:(?![${XT}])[\\p{L}\\p{Nd}]\\p{M}*)`, hE = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", gE = new RegExp([
+	`([${XT}][${XT}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${pE}+(?:(?:['\\u2019]|${PT})+\\p{M}*${pE}+)*`,
+	`${mE}+(?:(?:['\\u2019]|${FT})+\\p{M}*${mE}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${mE}(?:\\u200d${mE})*`
-].join("|"), "gu"), gE = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, _E = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, vE = (e) => [e.replace(_E, "$1"), ...Array.from(e.matchAll(_E), (e) => e[2])].join("\n"), yE = RegExp(`(?<=[${YT}])(?:[*\`]|~~)+(?=[${YT}])`, "gu"), bE = (e) => vE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(yE, ""), xE = (e) => KT(e.replaceAll(",", "")), SE = (e) => e.length >= uE && /^\d*[a-f][\da-f]*$/.test(e);
-function CE(e) {
-	return [...e.matchAll(hE)].map(({ 0: e, 1: t, index: n }) => ({
+	`${hE}(?:\\u200d${hE})*`
+].join("|"), "gu"), _E = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, vE = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, yE = (e) => [e.replace(vE, "$1"), ...Array.from(e.matchAll(vE), (e) => e[2])].join("\n"), bE = RegExp(`(?<=[${XT}])(?:[*\`]|~~)+(?=[${XT}])`, "gu"), xE = (e) => yE(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(bE, ""), SE = (e) => qT(e.replaceAll(",", "")), CE = (e) => e.length >= dE && /^\d*[a-f][\da-f]*$/.test(e);
+function wE(e) {
+	return [...e.matchAll(gE)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function wE(e, t) {
+function TE(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > dE) return [];
-		let c = s.map((e) => xE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < fE;
-		return l === c || u ? [] : [l, ...s.length > 1 ? oE(c.replaceAll("-", "")) : []].map((e) => ({
+		if (n = a + 1, i || s.length > fE) return [];
+		let c = s.map((e) => SE(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < pE;
+		return l === c || u ? [] : [l, ...s.length > 1 ? sE(c.replaceAll("-", "")) : []].map((e) => ({
 			written: e,
 			start: s[0].start,
 			end: r,
@@ -15229,56 +15258,56 @@ function wE(e, t) {
 		}));
 	});
 }
-function TE({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : UT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function EE({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : WT.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function EE(e) {
+function DE(e) {
 	return e.split("\"").flatMap((e, t) => {
-		let n = [], r = CE(e);
+		let n = [], r = wE(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*",
-				substitutes: cE(a.written, e.slice(a.end))
+				substitutes: lE(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : TE(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : EE(a, s) || n.push([o]);
 		}
-		let i = wE(e, r);
+		let i = TE(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
 		}));
 	});
 }
-function DE(e, { exact: t, prefix: n }) {
-	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? uE : lE), i = (t) => t.startsWith(e) && (n || r && (SE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+function OE(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? dE : uE), i = (t) => t.startsWith(e) && (n || r && (CE(t) || !/^\d\d/.test(t.slice(e.length - 1))));
 	return (n) => {
-		let r = xE(n);
+		let r = SE(n);
 		if ([
 			r,
-			...oE(r),
-			...sE(n)
+			...sE(r),
+			...cE(n)
 		].some((t) => t === e || i(t))) return !0;
-		if (!r.includes(e) || SE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
-		let a = n.split(gE).map(xE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
+		if (!r.includes(e) || CE(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(_E).map(SE), o = (t) => t === e || t.replace(/^0+(?=[1-9]\d\d)/, "") === e;
 		return a.some((e, n) => !t && o(e) || i(a.slice(n).join("")));
 	};
 }
-function OE(e) {
-	let t = [xE(e.written), ...e.exact ? [] : e.substitutes].map((t) => DE(t, e));
+function kE(e) {
+	let t = [SE(e.written), ...e.exact ? [] : e.substitutes].map((t) => OE(t, e));
 	return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
 }
-function kE({ written: e, exact: t, prefix: n }, r, i) {
-	let a = qT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : JT(a)) + (i && !n ? "$" : ""), "gu");
+function AE({ written: e, exact: t, prefix: n }, r, i) {
+	let a = JT(e).folded, o = RegExp((r ? "^" : "") + (t ? a : YT(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = qT(e.written);
+		let { folded: t, offsets: n } = JT(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function AE(e) {
-	let t = e.map((t, n) => t.isRun ? kE(t, n > 0, n < e.length - 1) : OE(t));
+function jE(e) {
+	let t = e.map((t, n) => t.isRun ? AE(t, n > 0, n < e.length - 1) : kE(t));
 	return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
 		let a = [];
 		for (let [e, o] of t.entries()) {
@@ -15289,41 +15318,41 @@ function AE(e) {
 		return a.map((e) => n.slice(...e));
 	});
 }
-function jE({ terms: e, joined: t }, n, r) {
+function ME({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? xE(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(xE(e)));
+	let a = t ?? SE(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(SE(e)));
 }
-var ME = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, NE = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
-function PE(e) {
-	return bE(e).replace(/[“”„]/g, "\"").replace(ME, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+var NE = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, PE = (e) => /^-[\p{L}\p{So}"@:]/u.test(e);
+function FE(e) {
+	return xE(e).replace(/[“”„]/g, "\"").replace(NE, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
 }
-var FE = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
-function IE(e) {
+var IE = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
+function LE(e) {
 	let t = [[]];
 	for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
 	return t.map((e) => e.join(" "));
 }
-function LE(e) {
-	return e.map((e) => EE(e).map((e) => ({
+function RE(e) {
+	return e.map((e) => DE(e).map((e) => ({
 		...e,
-		findMatches: AE(e.terms)
+		findMatches: jE(e.terms)
 	}))).filter(({ length: e }) => e > 0);
 }
-function RE(e) {
-	let t = PE(e).filter((e, t, n) => !FE(e, t, n)), n = LE(t.filter(NE)), r = LE(IE(t.filter((e) => !NE(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
+function zE(e) {
+	let t = FE(e).filter((e, t, n) => !IE(e, t, n)), n = RE(t.filter(PE)), r = RE(LE(t.filter((e) => !PE(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let t = bE(e), a = CE(t), o = wE(t, a), s = (e) => {
-			let n = e.map((e) => e.findMatches(t, a).concat(jE(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+		let t = xE(e), a = wE(t), o = TE(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat(ME(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
 			return n.every((e) => e.length > 0) ? n.flat() : [];
 		}, c = [...new Set(r.flatMap(s))];
 		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
 // src/lib/messaging/threadloading.ts
-var zE = 20;
-async function BE(e) {
+var BE = 20;
+async function VE(e) {
 	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
 		space: e,
 		message: t
@@ -15331,31 +15360,31 @@ async function BE(e) {
 	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
 	let n = [];
 	for (let { space: e, message: r } of t) {
-		if (n.length === zE) break;
+		if (n.length === BE) break;
 		let t = e.timeline(r.sequence);
 		t.loaded || n.push(t.loadOlder());
 	}
 	await Promise.allSettled(n);
 }
 // src/lib/messaging/search.ts
-var VE = 1024, HE = 50;
-async function UE(e, t, n) {
+var HE = 1024, UE = 50;
+async function WE(e, t, n) {
 	let { text: r, limit: i = 20 } = n;
-	if (new TextEncoder().encode(r).length > VE) throw new l("too_large", `a query has at most ${VE} bytes`);
-	if (!Number.isInteger(i) || i < 1 || i > HE) throw new l("bad_request", `limit must be 1 to ${HE}`);
+	if (new TextEncoder().encode(r).length > HE) throw new l("too_large", `a query has at most ${HE} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > UE) throw new l("bad_request", `limit must be 1 to ${UE}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return KE(t, n, i);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return qE(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await WE(e, t, {
+		if ((await e.list()).includes("search")) return await GE(e, t, {
 			...n,
 			limit: i
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return KE(t, n, i);
+	return qE(t, n, i);
 }
-async function WE(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
+async function GE(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
 	let l = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -15380,14 +15409,14 @@ async function WE(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, 
 		...l.indexing && { indexing: !0 }
 	};
 }
-function GE({ sender: e, mailFrom: t }) {
+function KE({ sender: e, mailFrom: t }) {
 	if (!t) return (t) => !e || t.sender === e;
-	let n = RE(t);
+	let n = zE(t);
 	return ({ sender: t, webhook: r }) => t === e || r?.mail === !0 && n(r.username ?? "") !== null;
 }
-async function KE(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : Infinity, i = RE(t.text), a = GE(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
-	await BE(s);
+async function qE(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = zE(t.text), a = KE(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
+	await VE(s);
 	for (let e of s) for (let n of e.listLoaded()) {
 		let { content: s, created: c, webhook: l } = n;
 		if (!s || c.getTime() >= r || !a(n)) continue;
@@ -15414,10 +15443,10 @@ async function KE(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var qE = 429e5, JE = {
+var JE = 429e5, YE = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, YE = class {
+}, XE = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -15432,7 +15461,7 @@ var qE = 429e5, JE = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = JE[e], s = this.channels.get(o) ?? this.createChannel(o);
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = YE[e], s = this.channels.get(o) ?? this.createChannel(o);
 		this.channels.set(o, s);
 		let c = () => {
 			this.channels.get(o) === s && this.channels.delete(o);
@@ -15441,7 +15470,7 @@ var qE = 429e5, JE = {
 		});
 		try {
 			let o = Date.now() - f;
-			if (o < 0 || o > qE) throw new l("stale_channel");
+			if (o < 0 || o > JE) throw new l("stale_channel");
 			let s = El(), c = {
 				scope: this.scope,
 				resource: u,
@@ -15484,7 +15513,7 @@ var qE = 429e5, JE = {
 			createdAt: Date.now()
 		};
 	}
-}, XE = "/events", ZE = 2e4, QE = 2500, $E = 3e4, eD = class {
+}, ZE = "/events", QE = 2e4, $E = 2500, eD = 3e4, tD = class {
 	url;
 	transport;
 	listener;
@@ -15499,7 +15528,7 @@ var qE = 429e5, JE = {
 	failedProbes = 0;
 	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + OC + XE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
+		this.url = e.replace(/^http/, "ws") + kC + ZE, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -15507,7 +15536,7 @@ var qE = 429e5, JE = {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, this.lifetime = new AbortController(), Zy(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(ZE, () => this.reconnectLater());
+		this.socket = e, this.lifetime = new AbortController(), Qy(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(QE, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -15523,7 +15552,7 @@ var qE = 429e5, JE = {
 	checkConnection() {
 		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
 			this.failedProbes++, this.reconnectLater();
-		}, Math.min(QE * 2 ** this.failedProbes, ZE)), this.authenticate(null));
+		}, Math.min($E * 2 ** this.failedProbes, QE)), this.authenticate(null));
 	}
 	cancelProbe() {
 		clearTimeout(this.probeTimer), this.probeTimer = void 0;
@@ -15532,12 +15561,12 @@ var qE = 429e5, JE = {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(ZC(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(QC(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(ZE, () => this.reconnectLater()), this.askedAt = Date.now();
-		let n = await this.transport.authorize("GET", XE, e).catch(() => null);
+		this.schedule(QE, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", ZE, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -15548,19 +15577,19 @@ var qE = 429e5, JE = {
 		}
 	}
 	handleEvent(e) {
-		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(ZC(this.failures++), () => void this.authenticate({
+		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(QC(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, Date.now() - this.askedAt < QE / 2 && (this.failedProbes = 0), this.schedule($E, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < $E / 2 && (this.failedProbes = 0), this.schedule(eD, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, tD = 2e3;
-function nD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+}, nD = 2e3;
+function rD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -15570,14 +15599,14 @@ function nD({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-function rD(e, t) {
+function iD(e, t) {
 	let n = e.messages.filter((e) => e.sequence === t);
 	return n.length > 0 ? {
 		messages: n,
 		more: !1
 	} : void 0;
 }
-function iD(e, t) {
+function aD(e, t) {
 	let n = (e) => JSON.stringify([
 		e.content,
 		e.deleted,
@@ -15586,7 +15615,7 @@ function iD(e, t) {
 	]);
 	return t?.id === e.id ? t.version > e.version || t.version === e.version && n(t) === n(e) : !1;
 }
-var aD = class {
+var oD = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -15599,13 +15628,13 @@ var aD = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), tD);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), nD);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
 	async verify(e) {
 		if (this.floor === Infinity) return [];
-		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => iD(e, r.get(e.sequence)));
+		let { messages: t, more: n } = await e(this.floor), r = new Map(t.map((e) => [e.sequence, e])), i = !n && [...this.unverified.values()].every((e) => aD(e, r.get(e.sequence)));
 		return this.unverified.clear(), this.floor = Infinity, i ? t : null;
 	}
 	async readPage(e) {
@@ -15616,39 +15645,39 @@ var aD = class {
 	}
 };
 // src/lib/signals.ts
-function oD(e) {
+function sD(e) {
 	if (typeof AbortSignal.any == "function") return AbortSignal.any(e);
 	let t = new AbortController();
 	for (let n of e) n.aborted && t.abort(n.reason), n.addEventListener("abort", () => t.abort(n.reason), { signal: t.signal });
 	return t.signal;
 }
 // src/lib/messaging/chunks.ts
-var sD = 6e5;
-async function cD({ signal: e, waiting: t }, n) {
+var cD = 6e5;
+async function lD({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(oD([e, AbortSignal.timeout(sD)]));
+		let r = await n(sD([e, AbortSignal.timeout(cD)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!XC(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, ZC(r)));
+		if (!ZC(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, QC(r)));
 	}
 	throw new l("cancelled");
 }
-var lD = class {
+var uD = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let i = `${this.path}/${e.id}`, { received: a } = await cD(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		let i = `${this.path}/${e.id}`, { received: a } = await lD(n, () => this.transport.attempt("PUT", i, { size: e.size }));
 		for (let o = a;; o++) {
-			if (r?.(Math.min(e.size, o * dw)), o >= mw(e.size)) return;
-			let a = await t.slice(o * dw, (o + 1) * dw).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, o * fw)), o >= hw(e.size)) return;
+			let a = await t.slice(o * fw, (o + 1) * fw).arrayBuffer().catch((e) => {
 				throw new l("file_unreadable", String(e));
-			}), s = await Tw(e, o, a);
-			await cD(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+			}), s = await Ew(e, o, a);
+			await lD(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
 				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -15656,27 +15685,27 @@ var lD = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await cD(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await lD(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new l("network", String(e));
 		}));
-		return Ew(e, t, new Uint8Array(r));
+		return Dw(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, uD = "image/jpeg", dD = 640, fD = .8, pD = 50 << 20;
-async function mD(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > pD) return null;
+}, dD = "image/jpeg", fD = 640, pD = .8, mD = 50 << 20;
+async function hD(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > mD) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, dD / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, fD / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: uD,
-				quality: fD
+				type: dD,
+				quality: pD
 			})
 		};
 	} catch {
@@ -15685,7 +15714,7 @@ async function mD(e) {
 		t?.close();
 	}
 }
-function hD(e) {
+function gD(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -15704,7 +15733,7 @@ function hD(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var gD = 3, _D = 20, vD = class extends EventTarget {
+var _D = 3, vD = 20, yD = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -15717,25 +15746,25 @@ var gD = 3, _D = 20, vD = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await Pw(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, gD);) {
+		let n = await Fw(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, _D);) {
 			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!i) return [];
-			let a = await Bw(n, {
+			let a = await Vw(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, i), o = C(typeof a?.image == "string" ? a.image : ""), s = hD(o);
+			}, i), o = C(typeof a?.image == "string" ? a.image : ""), s = gD(o);
 			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([o], { type: uD })), t = Number(a?.pages);
+			r.push(new Blob([o], { type: dD })), t = Number(a?.pages);
 		}
 		let [i] = this.cache.set(e.id, r).keys();
-		return i && this.cache.size > _D && this.cache.delete(i), r;
+		return i && this.cache.size > vD && this.cache.delete(i), r;
 	}
-}, yD = class {
+}, bD = class {
 	name;
 	size;
 	host;
@@ -15750,7 +15779,7 @@ var gD = 3, _D = 20, vD = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = _w(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = vw(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -15790,10 +15819,10 @@ var gD = 3, _D = 20, vD = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > uw) throw new l("file_too_large", `a file has at most ${uw} bytes`);
-		let r = await this.storeFile(e), i = await mD(this.source);
+		if (this.size > dw) throw new l("file_too_large", `a file has at most ${dw} bytes`);
+		let r = await this.storeFile(e), i = await hD(this.source);
 		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...hw(i.image.size),
+			...gw(i.image.size),
 			width: i.width,
 			height: i.height
 		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
@@ -15811,19 +15840,19 @@ var gD = 3, _D = 20, vD = class extends EventTarget {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = hw(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = gw(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, bD = "sotto.upload ", xD = 1728e5, SD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, xD = "sotto.upload ", SD = 1728e5, CD = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function CD() {
+function wD() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(bD) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(xD) && localStorage.removeItem(e);
 	} catch {}
 }
-var wD = class {
+var TD = class {
 	backend;
 	writer;
 	resource;
@@ -15834,15 +15863,15 @@ var wD = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(bD))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(xD))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < xD)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < SD)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === SD(e) ? bw(i) : null;
+					}, a.sealed), o = i?.source === CD(e) ? xw(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -15856,9 +15885,9 @@ var wD = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: SD(t)
+					source: CD(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(bD + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(xD + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -15869,29 +15898,29 @@ var wD = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(bD + e);
+			localStorage.removeItem(xD + e);
 		} catch {}
 	}
-}, TD = 50, ED = 3e5, DD = class {
+}, ED = 50, DD = 3e5, OD = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new vD(t, r.id), this.host = {
+		this.documents = new yD(t, r.id), this.host = {
 			changed: n,
-			chunks: new lD(t, r.id),
-			log: new wD(e, i, PC(r)),
+			chunks: new uD(t, r.id),
+			log: new TD(e, i, FC(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new yD(this.host, e);
+		return new bD(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === mw(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === hw(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -15899,9 +15928,9 @@ var wD = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(ED) }), r = hD(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(DD) }), r = gD(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-		let i = new Blob([n], { type: uD });
+		let i = new Blob([n], { type: dD });
 		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
@@ -15915,9 +15944,9 @@ var wD = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > TD && this.previews.delete(n);
+		n && this.previews.size > ED && this.previews.delete(n);
 	}
-}, OD = 64, kD = 1e6, AD = 6e4, jD = 16, MD = ({ kind: e }) => e === "joined" || e === "left", ND = class e {
+}, kD = 64, AD = 1e6, jD = 6e4, MD = 16, ND = ({ kind: e }) => e === "joined" || e === "left", PD = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -15953,7 +15982,7 @@ var wD = class {
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.subjects.push(e.authId);
 				}
-				e = n.length === OD && t < kD;
+				e = n.length === kD && t < AD;
 			}
 		}
 	}
@@ -15978,11 +16007,11 @@ var wD = class {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(MD);
+		let n = e.filter(ND);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!MD(e)) return e;
+			if (!ND(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -15993,8 +16022,8 @@ var wD = class {
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += jD) {
-			let r = e.slice(n, n + jD), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += MD) {
+			let r = e.slice(n, n + MD), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -16010,16 +16039,16 @@ var wD = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= AD);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= jD);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, PD = {
+}, FD = {
 	added: [],
 	removed: []
-}, FD = 2592e6, ID = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < FD;
-async function LD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = ID(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return PD;
+}, ID = 2592e6, LD = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < ID;
+async function RD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = LD(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return FD;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -16029,12 +16058,12 @@ async function LD(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 		removed: c.filter((e) => u(e) || !d(e))
 	};
 }
-var RD = 4;
-async function zD(e) {
+var zD = 4;
+async function BD(e) {
 	let t = e.map(({ account: e, moderator: t }) => `${e} ${t ? "moderator" : "participant"}\n`).sort(), n = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(t.join(""))), 0, 16);
 	return Array.from(n, (e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function BD(e, t, n, r = !1) {
+async function VD(e, t, n, r = !1) {
 	if (t.length > Math.max(200, e.length)) return null;
 	let i = [], a;
 	for (let e = 0; e === 0 || e < t.length; e += 200) {
@@ -16050,24 +16079,24 @@ async function BD(e, t, n, r = !1) {
 		moderator: e.role === "moderator",
 		addedBy: e.addedBy ?? ""
 	}))];
-	if (await zD(c) === a) return {
+	if (await BD(c) === a) return {
 		members: c,
 		digest: a
 	};
-	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + RD) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
+	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + zD) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
 	return c = c.map((e) => ({
 		...e,
 		moderator: u.has(e.account)
-	})), await zD(c) === a ? {
+	})), await BD(c) === a ? {
 		members: c,
 		digest: a
 	} : null;
 }
 // src/lib/messaging/access.ts
-function VD({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
+function HD({ uri: e, authorizations: t }, { authIds: n, after: r = 0, count: i = 0 }) {
 	return n ? t.filter(({ authId: t }) => n.includes(t) || n.includes(`${t}@${e.split("/")[2]}`)) : t.toSorted((e, t) => e.role.localeCompare(t.role) || Date.parse(e.createDate) - Date.parse(t.createDate)).slice(r, r + i);
 }
-var HD = class {
+var UD = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -16088,7 +16117,7 @@ var HD = class {
 			let r = await t.resource(this.uri);
 			return {
 				...r,
-				authorizations: VD(r, e)
+				authorizations: HD(r, e)
 			};
 		}));
 	}
@@ -16108,11 +16137,11 @@ var HD = class {
 		}
 		return n;
 	}
-}, UD = 1e4;
-function WD({ authId: e }, t) {
+}, WD = 1e4;
+function GD({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var GD = class {
+var KD = class {
 	access;
 	services;
 	space;
@@ -16120,7 +16149,7 @@ var GD = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new HD(e, PC(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new UD(e, FC(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -16128,7 +16157,7 @@ var GD = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: PC(this.space),
+				resource: FC(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -16140,28 +16169,28 @@ var GD = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await ET(this.services.backend, PC(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await DT(this.services.backend, FC(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < UD) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < WD) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(NC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === NC(r.account);
+		if (t.peer && ![t.peer, r.account].map(PC).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === PC(r.account);
 		!t.peer && c && (s.memberCount ?? (await this.access.fetchResource()).authorizations.length) > a && (await this.repairMembers(), s = await o());
 		let { authorizations: u, currentKeyUri: d = "" } = s;
-		if (t.peer && u.some((e) => ![t.peer, r.account].includes(WD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
-		if (s.services?.includes("xmpp") && !tw(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && u.some((e) => ![t.peer, r.account].includes(GD(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
+		if (s.services?.includes("xmpp") && !nw(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: d,
 			epoch: i,
 			fetchedAt: e
 		}, this.current;
 	}
-}, KD = 200, qD = class {
+}, qD = 200, JD = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -16181,23 +16210,23 @@ var GD = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += KD) {
+		for (let n = 0;; n += qD) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: KD
+				count: qD
 			}));
 			for (let n of r) {
-				let r = WD(n, this.space);
-				if (e || NC(r) !== this.domain) t.push(r);
+				let r = GD(n, this.space);
+				if (e || PC(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < KD) return t;
+			if (r.length < qD) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: WD(e, this.space),
+			account: GD(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -16205,11 +16234,11 @@ var GD = class {
 		})), r = new Set(n.map(({ account: e }) => e));
 		return this.recent = [...n.filter(({ suspended: e }) => !e), ...this.recent.filter(({ account: e }) => !r.has(e))].slice(0, 200), this.changed(), n;
 	}
-}, JD = 50, YD = 1e3, XD = class {
+}, YD = 50, XD = 1e3, ZD = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = PD;
+	disputes = FD;
 	services;
 	space;
 	writer;
@@ -16225,7 +16254,7 @@ var GD = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new qD(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new ND(e.backend.kms, PC(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new JD(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new PD(e.backend.kms, FC(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -16247,14 +16276,14 @@ var GD = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = NC(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => NC(t) !== e) ?? !1;
+		let e = PC(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => PC(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
-			account: WD(e, this.space),
+			account: GD(e, this.space),
 			role: e.role
 		}));
 		this.adoptPositions(t);
@@ -16275,7 +16304,7 @@ var GD = class {
 		let t = /* @__PURE__ */ new Set();
 		for (let n = 0; n < e.length; n += 200) {
 			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + 200) });
-			for (let e of r) t.add(WD(e, this.space));
+			for (let e of r) t.add(GD(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -16285,11 +16314,11 @@ var GD = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (i !== "moderator" || this.isGuest || this.checkedRestore === o) return;
 		let s = await this.fetchSummary();
-		(((t ?? a) !== a || s.group !== n?.id || s.departed) && !this.listed || r && ID(r)) && await this.list(), this.checkedRestore = o;
+		(((t ?? a) !== a || s.group !== n?.id || s.departed) && !this.listed || r && LD(r)) && await this.list(), this.checkedRestore = o;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => NC(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => PC(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -16320,11 +16349,11 @@ var GD = class {
 		let [o, s] = [++this.requests, i.recovery?.restoreDate], c = await this.services.transport.call("GET", `${this.path}?summary=true${a ? "&digest=true" : ""}`);
 		if (!c.digest || c.departed) return !1;
 		await this.changes.refresh();
-		let { count: l, suspended: u } = this.changes, d = await BD(n, this.changes.listChanged(r), {
+		let { count: l, suspended: u } = this.changes, d = await VD(n, this.changes.listChanged(r), {
 			queryResource: (e) => Q(() => i.queryResource(e)),
-			accountOf: (e) => WD(e, this.space)
+			accountOf: (e) => GD(e, this.space)
 		}, a);
-		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, YD)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= JD) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
+		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, XD)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= YD) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
 	}
 	adoptList(e, t, n) {
 		[this.listed, this.version.changes] = [e, n], this.absent = t.filter((t) => !e.some((e) => e.account === t));
@@ -16334,13 +16363,13 @@ var GD = class {
 		this.version.readSum = e.reduce((e, { read: t = 0 }) => e + t, 0);
 	}
 	get isGuest() {
-		return this.space.domain !== NC(this.services.backend.account);
+		return this.space.domain !== PC(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new l("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => NC(e) === this.space.domain;
+		let t = (e) => PC(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -16356,7 +16385,7 @@ var GD = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await ET(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await DT(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -16364,7 +16393,7 @@ var GD = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await LD(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await RD(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -16373,16 +16402,16 @@ var GD = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : PD;
+		}).catch(() => null) : FD;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
 		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? t === "moderator" && s.get(e) !== t : !d.includes(e));
 		f.length > 0 && await this.submitRepair({
 			epoch: e,
-			remove: f.slice(0, jC)
+			remove: f.slice(0, MC)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: e,
-			add: p.slice(0, jC)
+			add: p.slice(0, MC)
 		});
 	}
 	submitRepair(e) {
@@ -16393,16 +16422,16 @@ var GD = class {
 		for (let n = 0; n < t.length; n += 200) await this.authorizeBatch(e, t.slice(n, n + 200));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => WD(e, this.space))), a = t.length - i.size;
-		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${AC} members`);
-		await Q(() => this.services.backend.kms.authorize(PC(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => GD(e, this.space))), a = t.length - i.size;
+		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${jC} members`);
+		await Q(() => this.services.backend.kms.authorize(FC(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!XC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
+			if (!ZC(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -16417,19 +16446,19 @@ var GD = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await (this.isLarge ? this.pages.select({ count: 200 }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !qx(e.account) && NC(e.account) === this.space.domain);
+		let e = await (this.isLarge ? this.pages.select({ count: 200 }) : this.list()), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !Jx(e.account) && PC(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
 };
 // src/lib/messaging/unread.ts
-function ZD(e, t) {
+function QD(e, t) {
 	return {
 		read: Math.max(t.read, e?.read ?? 0),
 		mentions: [.../* @__PURE__ */ new Set([...e?.mentions ?? [], ...t.mentions])].slice(-200),
 		latest: e && e.latest.sequence >= t.latest.sequence ? e.latest : t.latest
 	};
 }
-function QD({ unread: e, read: t, sequence: n, mentioned: r }) {
+function $D({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -16443,7 +16472,7 @@ function QD({ unread: e, read: t, sequence: n, mentioned: r }) {
 		}] : []
 	};
 }
-function $D(e, t, n) {
+function eO(e, t, n) {
 	let r = ({ sequence: t, version: r, thread: i }, a) => t === e.sequence + a + 1 && r === e.version + a + 1 && t <= (n.get(i)?.read ?? 0), i = t.at(-1);
 	return !i || !e.unread || e.unread.threads.some(({ thread: e }) => n.has(e)) || !t.every(r) ? null : {
 		...e,
@@ -16451,8 +16480,8 @@ function $D(e, t, n) {
 		version: i.version
 	};
 }
-function eO(e, t, n) {
-	let r = QD(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+function tO(e, t, n) {
+	let r = $D(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 	for (let [e, { read: t }] of n) {
 		let n = i.get(e);
 		n && t < n.last ? i.set(e, {
@@ -16484,10 +16513,10 @@ function eO(e, t, n) {
 	};
 }
 // src/lib/messaging/reads.ts
-var tO = 300, nO = 3e4, rO = 2e3, iO = ({ sequence: e, updated: t }) => ({
+var nO = 300, rO = 3e4, iO = 2e3, aO = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), aO = class {
+}), oO = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -16505,10 +16534,10 @@ var tO = 300, nO = 3e4, rO = 2e3, iO = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = iO(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = aO(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
-		return this.computed ??= eO(this.state, this.arrivals.values(), this.marks), this.computed;
+		return this.computed ??= tO(this.state, this.arrivals.values(), this.marks), this.computed;
 	}
 	get isPerThread() {
 		return this.state.unread !== void 0;
@@ -16542,7 +16571,7 @@ var tO = 300, nO = 3e4, rO = 2e3, iO = ({ sequence: e, updated: t }) => ({
 		return this.snapshot.mentions.some((t) => t.thread === (e ?? t.thread));
 	}
 	markRead(e, t, n = []) {
-		this.marks.set(e, ZD(this.marks.get(e), {
+		this.marks.set(e, QD(this.marks.get(e), {
 			read: t,
 			mentions: n,
 			latest: this.latest
@@ -16564,13 +16593,13 @@ var tO = 300, nO = 3e4, rO = 2e3, iO = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < rO), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < iO), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), XC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), nO));
-			}), await new Promise((e) => setTimeout(e, tO)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), ZC(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), rO));
+			}), await new Promise((e) => setTimeout(e, nO)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c }) {
@@ -16579,7 +16608,7 @@ var tO = 300, nO = 3e4, rO = 2e3, iO = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(c)
 		}), a === l && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === l)) return;
-		let u = i === "text" && FC(o ?? [], l);
+		let u = i === "text" && IC(o ?? [], l);
 		this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -16588,10 +16617,10 @@ var tO = 300, nO = 3e4, rO = 2e3, iO = ({ sequence: e, updated: t }) => ({
 		}), u && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = iO(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(QD(e)) !== JSON.stringify(QD(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = aO(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify($D(e)) !== JSON.stringify($D(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = iO(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = aO(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	joinThread(e, t) {
 		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
@@ -16605,7 +16634,7 @@ var tO = 300, nO = 3e4, rO = 2e3, iO = ({ sequence: e, updated: t }) => ({
 		let t = [...this.marks];
 		for (let [e, n] of t) await this.sendMark(e, n);
 		await e?.();
-		let n = e || this.needsFetch ? null : $D(this.state, [...this.arrivals.values()], new Map(t));
+		let n = e || this.needsFetch ? null : eO(this.state, [...this.arrivals.values()], new Map(t));
 		this.needsFetch = !1;
 		let r = n ?? await this.services.transport.call("GET", this.path);
 		for (let [e, n] of t) this.marks.get(e) === n && this.marks.delete(e);
@@ -16645,7 +16674,7 @@ var tO = 300, nO = 3e4, rO = 2e3, iO = ({ sequence: e, updated: t }) => ({
 			this.isPerThread,
 			this.joinedThreads.size
 		]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = iO(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = aO(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
 		this.computed = null, t && t === JSON.stringify([
@@ -16659,7 +16688,7 @@ var tO = 300, nO = 3e4, rO = 2e3, iO = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function oO(e, t) {
+function sO(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -16667,7 +16696,7 @@ function oO(e, t) {
 	}
 	return n;
 }
-var sO = class {
+var cO = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -16694,20 +16723,20 @@ var sO = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[oO(this.known, e)];
+		let t = this.known[sO(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = Infinity) {
-		return this.known.slice(oO(this.known, e), oO(this.known, t + 1));
+		return this.known.slice(sO(this.known, e), sO(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(oO(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(sO(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, oO(this.known, e + 1));
+		let t = this.known.splice(0, sO(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -16719,7 +16748,7 @@ var sO = class {
 		for (let e of t) this.merge(e);
 		this.floor = n ? t[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, cO = class {
+}, lO = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -16744,10 +16773,10 @@ var sO = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = PC(t), this.path = `/spaces/${t.id}`, this.reads = new aO(e, t), this.reactions = new iT(e, this.path, this.resource), this.offline = new aD(t.id, e.backend.cache), this.writer = new GD(e, t, () => this.members.settleDepartures()), this.members = new XD(e, t, this.writer, () => this.state), this.files = new DD(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = FC(t), this.path = `/spaces/${t.id}`, this.reads = new oO(e, t), this.reactions = new aT(e, this.path, this.resource), this.offline = new oD(t.id, e.backend.cache), this.writer = new KD(e, t, () => this.members.settleDepartures()), this.members = new ZD(e, t, this.writer, () => this.state), this.files = new OD(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === NC(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === PC(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -16770,14 +16799,14 @@ var sO = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new sO((t) => this.history({
+		let t = this.timelines.get(e) ?? new cO((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => nD(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => rD(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -16788,14 +16817,14 @@ var sO = class {
 		return (await this.loadPage(async () => ({
 			messages: [await this.services.transport.call("GET", `${this.path}/messages/${e}`)],
 			more: !1
-		}), (t) => rD(t, e))).messages[0];
+		}), (t) => iD(t, e))).messages[0];
 	}
 	async edit(e, t) {
 		let n = {
 			...t,
 			files: e.content?.files ?? []
 		};
-		$w(n);
+		eT(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -16817,7 +16846,7 @@ var sO = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(eT(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(tT(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -16879,7 +16908,7 @@ var sO = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: gw(n.files)
+			files: _w(n.files)
 		}))());
 	}
 	async update(e) {
@@ -16954,14 +16983,14 @@ var sO = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => nT(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => rT(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of i) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
 		});
 		let a = i.map((e) => n && e.content?.quote ? {
 			...e,
-			content: Ww(e.content, this.id)
+			content: Gw(e.content, this.id)
 		} : e);
 		for (let { sequence: e, deleted: t } of i) t && this.reactions.discard(e, e);
 		let o = r ? a : await Promise.all(a.map((e) => this.reactions.complete(e)));
@@ -16975,7 +17004,7 @@ var sO = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && FC(i, t) && (this.state = {
+			}), r === "text" && IC(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -17023,7 +17052,7 @@ var sO = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, lO = 6e4, uO = class {
+}, uO = 6e4, dO = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -17064,12 +17093,12 @@ var sO = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(lO, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(uO, ...e))), this.services.changed();
 	}
-}, dO = (e) => e.map((e) => ({
+}, fO = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), fO = class e {
+})), pO = class e {
 	account;
 	directory;
 	outbox;
@@ -17098,15 +17127,15 @@ var sO = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new QC(e),
+			transport: new $C(e),
 			changed: t
-		}, this.channel = new YE(this.services), this.statuses = new uO(this.services), this.push = new MT(this.services.transport), this.directory = new lw(this.services), this.outbox = new jT(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new eD(e.origin, this.services.transport, {
+		}, this.channel = new XE(this.services), this.statuses = new dO(this.services), this.push = new NT(this.services.transport), this.directory = new uw(this.services), this.outbox = new MT(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new tD(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new zC(this.socket, t);
+		}), this.activity = new BC(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -17140,13 +17169,13 @@ var sO = class {
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${AC} members`);
-		let r = t.slice(0, jC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
+		if (t.length >= 1e4) throw new l("too_large", `a space has at most ${jC} members`);
+		let r = t.slice(0, MC - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => ET(this.services.backend, o, "group"));
+		n && r.length === 1 && await Q(() => DT(this.services.backend, o, "group"));
 		let c = await Q(() => a.seal({
 			purpose: "title",
 			resource: o,
@@ -17157,7 +17186,7 @@ var sO = class {
 			kind: "group",
 			moderated: n,
 			title: c,
-			members: dO(r)
+			members: fO(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -17169,14 +17198,14 @@ var sO = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => ET(this.services.backend, n, "direct")), this.register({
+		return await Q(() => DT(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: dO([e])
+			members: fO([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		$w(n);
+		eT(n);
 		let r = El();
 		return await this.outbox.add({
 			id: r,
@@ -17187,10 +17216,10 @@ var sO = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return UE(this.channel, this.spaces, e);
+		return WE(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new wT(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new TT(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -17234,8 +17263,8 @@ var sO = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!MC(e.id)) throw new l("sealed", "malformed space ID");
-		let n = new cO(this.services, e), r = new TT(n, this.isListed ? {
+		if (!NC(e.id)) throw new l("sealed", "malformed space ID");
+		let n = new lO(this.services, e), r = new ET(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -17276,7 +17305,7 @@ var sO = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), ZC(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), QC(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -17302,7 +17331,7 @@ var sO = class {
 			}
 		}
 	}
-}, pO = 4096, mO = class {
+}, mO = 4096, hO = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -17313,7 +17342,7 @@ var sO = class {
 		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await Rw(n, e, t)
+			data: await zw(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -17321,7 +17350,7 @@ var sO = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && Yw(await Bw(r.key, n, t.data), r.origin);
+		return r && Xw(await Vw(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -17329,20 +17358,20 @@ var sO = class {
 		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
 		this.caches.set(a, o);
 		let s = o.get(r + t);
-		s || (o.size >= pO && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		s || (o.size >= mO && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await Pw(r ? await Fw(t) : t)
+			key: await Fw(r ? await Iw(t) : t)
 		})), o.set(r + t, s));
 		try {
 			let t = await s;
-			return t.resource === n && Jw(e, t.origin) ? t : null;
+			return t.resource === n && Yw(e, t.origin) ? t : null;
 		} catch (e) {
 			if (o.delete(r + t), ["forbidden", "bad_request"].includes(u(e).code)) return null;
 			throw e;
 		}
 	}
-}, hO = class {
+}, gO = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -17401,22 +17430,22 @@ var sO = class {
 			}), n;
 		});
 	}
-}, gO = 3e3, _O = /* @__PURE__ */ new Map();
-async function vO(e, t, n) {
+}, _O = 3e3, vO = /* @__PURE__ */ new Map();
+async function yO(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await me(r);
-	t && await SO(o, a, t);
+	t && await CO(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: YS,
+		state: XS,
 		device: "",
 		client: null
-	}, l = new xC({
+	}, l = new SC({
 		origin: e,
 		vault: o,
 		deviceName: te(navigator.userAgent),
 		fetch: a,
 		alone: i("account"),
 		tell: () => s.postMessage(""),
-		eraseSiteData: async () => CD(),
+		eraseSiteData: async () => wD(),
 		readEnrollmentToken: async () => n,
 		changed(e) {
 			c.state = e, e.device !== c.device && c.client?.close();
@@ -17429,43 +17458,43 @@ async function vO(e, t, n) {
 		session: c
 	};
 }
-async function yO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await vO(o, i, a);
+async function bO({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await yO(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new DC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(vS(e));
+		await (n ? new OC(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(yS(e));
 	}
-	await bO(s, r), u.device = u.state.device;
-	let d = await CO(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), $S(() => void s.active()), d;
+	await xO(s, r), u.device = u.state.device;
+	let d = await wO(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), eC(() => void s.active()), d;
 }
-async function bO(e, t) {
-	let n = new EC(e.confirmationHost);
+async function xO(e, t) {
+	let n = new DC(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
 	let r = await n.readOwn();
 	if (r) {
 		t(r.code);
 		do
-			await new Promise((e) => setTimeout(e, gO));
+			await new Promise((e) => setTimeout(e, _O));
 		while (await n.readOwn().catch(() => r));
 	}
 }
-async function xO({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = _O.get(n) ?? new EC((await vO(n)).agent.confirmationHost);
-	_O.set(n, r), await r.confirm(t);
+async function SO({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = vO.get(n) ?? new DC((await yO(n)).agent.confirmationHost);
+	vO.set(n, r), await r.confirm(t);
 }
-async function SO(e, t, n) {
-	let r = await e.get("trust") ?? await oS(t);
+async function CO(e, t, n) {
+	let r = await e.get("trust") ?? await sS(t);
 	if (!r) throw new l("no_accounts");
-	await e.put("trust", await aS(r, n));
+	await e.put("trust", await oS(r, n));
 }
-async function CO(e, t, n, r) {
-	return fO.start({
+async function wO(e, t, n, r) {
+	return pO.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new mO(() => t.keys()),
-		outbox: new hO(n, r),
+		keyring: new hO(() => t.keys()),
+		outbox: new gO(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -17478,42 +17507,42 @@ async function CO(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function wO() {
+function TO() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function TO({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return EO(e, r, async (e) => e.signInWithKey(t, await Dl(n)));
+async function EO({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return DO(e, r, async (e) => e.signInWithKey(t, await Dl(n)));
 }
-async function EO(e, t, n) {
+async function DO(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = ye();
-	t && await SO(a, i, t);
-	let o = null, s = new xC({
+	t && await CO(a, i, t);
+	let o = null, s = new SC({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: wO(),
+		alone: TO(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(vS(e)), o = await CO(r, s, a, wO());
+		await s.start(), await n(s).catch(yS(e)), o = await wO(r, s, a, TO());
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function DO({ server: e, assertion: t, identityFingerprint: n }) {
-	return EO(e, n, async (e) => {
+function OO({ server: e, assertion: t, identityFingerprint: n }) {
+	return DO(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { l as Failure, GS as Meeting, c as SottoRoom, xO as confirmSignIn, TO as connectBot, yO as connectMessaging, DO as connectSignedUser, qx as isBot, WS as join, nE as locateMatches, JS as resetLinks };
+export { l as Failure, KS as Meeting, c as SottoRoom, SO as confirmSignIn, EO as connectBot, bO as connectMessaging, OO as connectSignedUser, Jx as isBot, GS as join, rE as locateMatches, YS as resetLinks };

@@ -62,8 +62,11 @@ export declare class Signaling {
      * a row doubles the timeout, so that a slow link can deliver a large frame.
      */
     probe(timeoutMs?: number): void;
-    /** Media has stopped: unless a ping is answered soon, a spare socket races the current one. */
-    checkPath(): void;
+    /**
+     * Media has stopped: unless a ping is answered soon, a spare socket races the current one. If media
+     * has returned by then, it was an outage, and the current socket only waits for TCP to retransmit.
+     */
+    checkPath(hasMediaReturned?: () => Promise<boolean>): void;
     private extendTimeout;
     private get heartbeatMs();
     /** Ends the socket as a broken network would; the session resumes. For tests. */

@@ -1,1 +1,0 @@
-export{n as sendStoredChanges}from"./leases-xXM9j9rD.js";

@@ -1,0 +1,1 @@
+export{n as playSound}from"./sounds-CxD6z6G1.js";
