@@ -1,7 +1,7 @@
 // Detects a slow link from the counters of the received video, because WHEP has no channel for the server's grade.
 
 const maxFrameMs = 2000; // for the packets of one frame to arrive
-const pausedMs = 4000; // without a frame; the server probes at least this often while it pauses video for lack of bandwidth
+const pausedMs = 4000; // without a frame, after which packets count as the server's probes
 const lossWindowMs = 4000;
 const maxLoss = 0.2; // retransmission hides less
 const minLost = 10;
