@@ -229,7 +229,7 @@ groups:
   - name: sotto-findings
     rules:
       - alert: SottoFeatureBroken
-        expr: sotto_fault{fault=~"connector_not_approved|service_missing|service_failing|dlp_without_provider|kms_domain_wrong|settings_not_applied|local_copy_unusable|storage_full"} == 1
+        expr: sotto_fault{fault=~"connector_not_approved|service_missing|service_failing|dependency_failing|dlp_without_provider|kms_domain_wrong|settings_not_applied|local_copy_unusable|storage_full"} == 1
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -278,7 +278,7 @@ groups:
           summary: "No backups are scheduled."
           description: "Set backup.keys and backup.to, and keep a copy of the seal key elsewhere."
       - alert: SottoNeedsAttention
-        expr: sotto_advice{advice=~"audit_archiving_stopped|certificate_warning|domains_differ|port_collision|recovery_kit_outdated|seal_key_beside_data|storage_low|update_check_failed|upgrade_failed"} == 1
+        expr: sotto_advice{advice=~"audit_archiving_stopped|certificate_warning|dependency_warning|domains_differ|port_collision|recovery_kit_outdated|seal_key_beside_data|storage_low|update_check_failed|upgrade_failed"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:

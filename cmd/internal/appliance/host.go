@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/feature/operations/reconfigure"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
@@ -32,6 +33,8 @@ type Host struct {
 	settings *reconfigure.Manager // nil until the database is open, and on a witness
 
 	Health *health.Monitor
+	// Dependencies has the outside services of the appliance, and fetches those of its services.
+	Dependencies *dependency.Set
 
 	Mux   *http.ServeMux // of the HTTPS port
 	Group *run.Group
@@ -54,7 +57,9 @@ func newHost(ctx context.Context, opts Options, log *slog.Logger, logs *obs.LogC
 		<-h.Exclusive.Context().Done()
 		return h.Exclusive.Wait()
 	})
-	h.Health = health.NewMonitor(log)
+	h.Health, h.Dependencies = health.NewMonitor(log), dependency.OpenSet(opts.DataDir)
+	h.Health.WatchDependencies(h.Dependencies, h.Metrics)
+	h.Exclusive.Go("dependencies", h.Dependencies.Run)
 	return h
 }
 

@@ -92,6 +92,7 @@ func (a *installation) ExtendAPI(api *appliance.API) error {
 	checks.watchRemoteServices(a.kms, a.identity)
 	if a.kms != nil {
 		a.Rewinds.AddSource("kms", a.approvals.ReadRewinds)
+		a.Dependencies.AddSource(a.approvals.ReadDependencies)
 		a.Health.AddCheck(health.Interval, servicechecks.NewArchivingCheck("audit archives", a.approvals))
 	}
 

@@ -18,7 +18,8 @@ func (a *installation) openMessaging() (err error) {
 		Accounts: a.identity.Follower, IdentityClient: a.identity.Feed, Replays: a.identity.Replays, OnSignOut: a.identity.OnSignOut,
 		KMS: a.kms, Approvals: a.approvals, Pins: a.Pins, Services: a.Services, Cluster: a.Cluster, Public: a.Mux, Lines: a.phones,
 		Activity: c.Events.Activity, Usage: c.Events.Usage, SendWebhook: c.Events.SendWebhook, Log: a.Log, Metrics: a.Metrics,
-		URL: a.HTTPS.URL, Certificate: a.HTTPS.Certificate,
+		Dependencies: a.Dependencies,
+		URL:          a.HTTPS.URL, Certificate: a.HTTPS.Certificate,
 	}); err != nil {
 		return err
 	}

@@ -75,12 +75,14 @@ func watchKMSReports(h *installation, isAuthorized func(domain, token string) bo
 	case pilotlink.StageGroup:
 		remote = approvals.NewReader("")
 		h.Rewinds.AddSource("new KMS", remote.ReadRewinds)
+		h.Dependencies.AddSource(remote.ReadDependencies)
 		h.Health.AddCheck(health.Interval, servicechecks.NewArchivingCheck("new KMS's archives", remote))
 		h.Health.AddCheck(health.Interval, servicechecks.NewPilotCheck(h.approvals, remote, false))
 	case pilotlink.StageEveryone:
 		builtIn := approvals.NewReader(datadir.KMSAccountsSocket(datadir.KMS(h.DataDir)))
 		h.Closers.AddFunc(builtIn.Close)
 		h.Rewinds.AddSource("built-in KMS", builtIn.ReadRewinds)
+		h.Dependencies.AddSource(builtIn.ReadDependencies)
 		h.Health.AddCheck(health.Interval, servicechecks.NewArchivingCheck("built-in KMS's archives", builtIn))
 		h.Health.AddCheck(health.Interval, servicechecks.NewPilotCheck(builtIn, remote, true))
 	}

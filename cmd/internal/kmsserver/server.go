@@ -261,6 +261,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 			SignedOut: func(device string) bool { return users.Admit(ctx, wire.Caller{Device: device}) != nil },
 		},
 	}.Handler()
+	accounts = approvals.WithDependencies(p.Dependencies, accounts)
 	if err := p.ServeSocket(c.AccountsSocket, joins.AcceptLocal(group.Context(), approvals.WithSummary(keys, getArchiving, approvals.WithRewinds(database, accounts)))); err != nil {
 		return err
 	}
@@ -269,7 +270,9 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err := c.Backups.Start(group, target, c.Version, log); err != nil {
 		return err
 	}
-	addHealth := func(s *approvals.Summary) { s.Backups, s.Archiving = string(c.checkBackups()), getArchiving() }
+	addHealth := func(s *approvals.Summary) {
+		s.Backups, s.Archiving, s.Dependencies = string(c.checkBackups()), getArchiving(), p.Dependencies.List(ctx)
+	}
 	return c.acceptClients(group, server, func(ctx context.Context, to door.Relay) {
 		joins.AttachRemote(ctx, to)
 		approvals.SendReports(ctx, keys, database, addHealth, to)

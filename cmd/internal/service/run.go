@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
@@ -38,6 +39,8 @@ type Process struct {
 	Log *slog.Logger
 	// Group runs the tasks of the service. The first that fails stops the service.
 	Group *run.Group
+	// Dependencies has the outside services that this service uses. The appliance fetches their statuses.
+	Dependencies *dependency.Set
 
 	readySocket string
 	cancel      context.CancelFunc
@@ -77,7 +80,8 @@ func Run(ctx context.Context, cfg Config, main func(context.Context, *Process) e
 	p.OnClose(lock.Release)
 	ctx, p.cancel = context.WithCancel(ctx)
 	defer p.cancel()
-	p.Group = run.NewGroup(ctx)
+	p.Group, p.Dependencies = run.NewGroup(ctx), dependency.OpenSet(cfg.Dir)
+	p.Group.Go("dependencies", p.Dependencies.Run)
 	if err = main(p.Group.Context(), p); err == nil {
 		<-p.Group.Context().Done()
 	}

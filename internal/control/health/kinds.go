@@ -14,6 +14,7 @@ const (
 	DatabaseLost         Kind = "database_lost"
 	DatabaseRewound      Kind = "database_rewound"
 	LocalCopyUnusable    Kind = "local_copy_unusable"
+	DependencyFailing    Kind = "dependency_failing"
 	DiskFull             Kind = "disk_full"
 	CertificateInvalid   Kind = "certificate_invalid"
 	Overloaded           Kind = "overloaded"
@@ -37,6 +38,7 @@ const (
 	BackupNotConfigured   Kind = "backup_not_configured"
 	BackupFailed          Kind = "backup_failed"
 	CertificateWarning    Kind = "certificate_warning"
+	DependencyWarning     Kind = "dependency_warning"
 	DomainsDiffer         Kind = "domains_differ"
 	PortCollision         Kind = "port_collision"
 	RecoveryKitOutdated   Kind = "recovery_kit_outdated"
@@ -54,11 +56,12 @@ var (
 		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied, ServiceFailing,
 		BackupLinesOverlap,
 		LocalCopyUnusable,
-		ClockWrong, MediaAddressWrong, StorageFull,
+		ClockWrong, MediaAddressWrong, StorageFull, DependencyFailing,
 	}
 	adviceKinds = []Kind{
 		BackupNotConfigured, BackupFailed, CertificateWarning, DomainsDiffer, PortCollision, SealKeyBesideData,
 		UpdateAvailable, UpdateCheckFailed, UpgradeFailed, RecoveryKitOutdated, TrunkFailing, StorageLow, AuditArchivingStopped,
+		DependencyWarning,
 	}
 )
 

@@ -36,6 +36,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/signaling/ownerlink"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/relay"
@@ -76,6 +77,8 @@ type Config struct {
 	SendWebhook func(kind string, at time.Time, data any) error
 	Log         *slog.Logger
 	Metrics     *obs.Metrics
+
+	Dependencies *dependency.Set
 }
 
 // Messaging holds the components that serve spaces.

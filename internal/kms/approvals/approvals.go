@@ -19,12 +19,14 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/outage"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 
 const (
-	path        = "/health/approvals"
-	rewindsPath = "/health/rewinds"
+	path             = "/health/approvals"
+	rewindsPath      = "/health/rewinds"
+	dependenciesPath = "/health/dependencies"
 )
 
 // Summary describes the approvals of a KMS.
@@ -39,6 +41,8 @@ type Summary struct {
 	Rewinds []outage.Rewind `json:"rewinds,omitempty"`
 	// Archiving says why audit records that are due stay in the database.
 	Archiving auditarchive.Stop `json:"archiving,omitzero"`
+	// Dependencies has the outside services of the KMS. See [Reader.ReadDependencies].
+	Dependencies []dependency.Status `json:"dependencies,omitempty"`
 }
 
 // WithSummary returns a handler that answers a Reader, and passes other requests on.
@@ -62,6 +66,17 @@ func WithRewinds(database *store.Store, other http.Handler) http.Handler {
 			other.ServeHTTP(w, r)
 		} else {
 			_ = json.NewEncoder(w).Encode(Summary{Rewinds: store.ListRewinds(database)}) // the appliance asks again
+		}
+	})
+}
+
+// WithDependencies returns a handler that answers [Reader.ReadDependencies], and passes other requests on.
+func WithDependencies(set *dependency.Set, other http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != dependenciesPath {
+			other.ServeHTTP(w, r)
+		} else {
+			_ = json.NewEncoder(w).Encode(Summary{Dependencies: set.List(r.Context())}) // the appliance asks again
 		}
 	})
 }
@@ -103,6 +118,12 @@ func (r *Reader) Read(ctx context.Context) (Summary, error) { return r.fetchSumm
 func (r *Reader) ReadRewinds(ctx context.Context) ([]outage.Rewind, error) {
 	summary, err := r.fetchSummary(ctx, rewindsPath)
 	return summary.Rewinds, err
+}
+
+// ReadDependencies is a dependency.Source. It fails as Read does.
+func (r *Reader) ReadDependencies(ctx context.Context) ([]dependency.Status, error) {
+	summary, err := r.fetchSummary(ctx, dependenciesPath)
+	return summary.Dependencies, err
 }
 
 func (r *Reader) fetchSummary(ctx context.Context, path string) (summary Summary, err error) {

@@ -27,7 +27,7 @@ type report struct {
 }
 
 // SendReports sends the summary to an appliance regularly, until the context ends. addHealth sets its
-// Backups and Archiving.
+// Backups, Archiving and Dependencies.
 func SendReports(ctx context.Context, keys *keyring.Keyring, database *store.Store, addHealth func(*Summary), appliance door.Relay) {
 	client := rpc.Client{MaxResponseBytes: 1 << 10, Timeout: reportInterval, Send: func(r *http.Request) (*http.Response, error) {
 		r.Header.Set("Authorization", "Bearer "+appliance.Bearer)

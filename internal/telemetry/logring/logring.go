@@ -115,7 +115,7 @@ func (h handler) Handle(_ context.Context, r slog.Record) error {
 		return nil
 	}
 	attrs := slices.AppendSeq(slices.Clone(h.attrs), r.Attrs)
-	record := LogRecord{At: r.Time.UTC(), Level: "info", Process: h.process, Message: truncate(redactText(r.Message), maxMessageBytes)}
+	record := LogRecord{At: r.Time.UTC(), Level: "info", Process: h.process, Message: truncate(RedactText(r.Message), maxMessageBytes)}
 	if r.Level >= slog.LevelError {
 		record.Level = "error"
 	} else if r.Level >= slog.LevelWarn {

@@ -47,7 +47,7 @@ func TestSecretsAreNotKept(t *testing.T) {
 		}
 	}
 	const useful = "open /var/lib/sotto-services/kms/kms.db for p_abcdefgh23456777 at 192.0.2.1:443: set messaging.egress_roots_file"
-	if got := redactText(useful); got != useful {
+	if got := RedactText(useful); got != useful {
 		t.Errorf("redacted too much: %s", got)
 	}
 }

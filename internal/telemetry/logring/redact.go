@@ -34,8 +34,8 @@ var (
 	harmlessWord = lazyregexp.New(`^(?:[a-z0-9]{0,19}[_/-])*[a-z0-9]{0,19}$`)
 )
 
-// redactText removes whatever has the form of a credential.
-func redactText(text string) string {
+// RedactText removes whatever has the form of a credential.
+func RedactText(text string) string {
 	if strings.Contains(text, "://") {
 		text = urlPattern().ReplaceAllString(text, "$1$2")
 	}
@@ -65,7 +65,7 @@ func formatDetails(attrs []slog.Attr, ofService bool) string {
 		}
 		value := redact.Text
 		if !secretKey().MatchString(a.Key) {
-			value = redactText(truncate(a.Value.Resolve().String(), 4*maxDetailBytes))
+			value = RedactText(truncate(a.Value.Resolve().String(), 4*maxDetailBytes))
 		}
 		if strings.ContainsAny(value, " \"\n") {
 			value = strconv.Quote(value)

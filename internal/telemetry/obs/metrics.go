@@ -64,6 +64,18 @@ func (m *Metrics) GaugeFunc(name, help string, read func() float64, labels ...La
 		prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: constant(labels)}, read))
 }
 
+// GaugesFunc exposes one gauge for each key of the map that read returns. The key is the label's value.
+func (m *Metrics) GaugesFunc(name, help, label string, read func() map[string]float64) {
+	desc := prometheus.NewDesc(name, help, []string{label}, nil)
+	m.registry.MustRegister(prometheus.CollectorFunc(func(out chan<- prometheus.Metric) {
+		for key, value := range read() {
+			if gauge, err := prometheus.NewConstMetric(desc, prometheus.GaugeValue, value, key); err == nil { // a key may not be UTF-8
+				out <- gauge
+			}
+		}
+	}))
+}
+
 // Histogram counts values by their size.
 type Histogram struct {
 	Counts []uint64 // of the values up to each bound and above the one before

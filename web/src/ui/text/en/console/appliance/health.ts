@@ -26,6 +26,8 @@ export default {
   'kind.connector_not_approved': 'Connector not approved',
   'kind.service_missing': 'Service not running',
   'kind.service_failing': 'Service failing',
+  'kind.dependency_failing': 'Outside service failing',
+  'kind.dependency_warning': 'Outside service needs attention',
   'kind.dlp_without_provider': 'DLP has no provider',
   'kind.kms_domain_wrong': 'Wrong KMS domain',
   'kind.settings_not_applied': 'Settings not applied',

@@ -28,6 +28,8 @@ export default {
   'kind.connector_not_approved': 'コネクターが未承認',
   'kind.service_missing': 'サービスが停止中',
   'kind.service_failing': 'サービスでエラーが発生',
+  'kind.dependency_failing': '外部サービスの障害',
+  'kind.dependency_warning': '外部サービスの確認が必要',
   'kind.dlp_without_provider': 'DLP プロバイダーが未設定',
   'kind.kms_domain_wrong': 'KMS のドメインの誤り',
   'kind.settings_not_applied': '未適用の設定',
