@@ -15,9 +15,10 @@ type kmsAudit struct {
 
 type kmsAuditList struct {
 	kmsStorageFlags
-	Organization string `arg:"" help:"Domain of the organization."`
-	Event        string `help:"Print only the events that begin with this, such as disclosure." placeholder:"PREFIX"`
-	After        int64  `help:"Print only the records after this row number." placeholder:"ROW"`
+	Organization string   `arg:"" help:"Domain of the organization."`
+	Event        string   `help:"Print only the events that begin with this, such as disclosure." placeholder:"PREFIX"`
+	After        int64    `help:"Print only the records after this row number." placeholder:"ROW"`
+	Archives     []string `type:"existingdir" help:"Directory with further archives, besides <data>/audit-archives. Repeatable." placeholder:"DIR"`
 }
 
 // Run prints the records, oldest first.
@@ -28,14 +29,14 @@ func (c kmsAuditList) Run(env environment) error {
 	if err != nil {
 		return err
 	}
-	return kmsserver.ListAudit(ctx, kmsserver.ListConfig{Data: in.Dir, Database: in.Database, Domain: c.Organization, EventPrefix: c.Event, After: c.After}, env.Out)
+	return kmsserver.ListAudit(ctx, kmsserver.ListConfig{Data: in.Dir, Database: in.Database, Domain: c.Organization, EventPrefix: c.Event, After: c.After, Archives: c.Archives}, env.Out)
 }
 
 type kmsVerify struct {
 	kmsStorageFlags
 	SealKey  string   `help:"Key file that unseals the root key. Without it, chain heads are not verified (default: <data>-seal/key, if it exists)." placeholder:"FILE"`
 	Anchor   []string `help:"Chain head from an earlier run that must still be in the chain. Repeatable." placeholder:"CHAIN/ROW/HASH"`
-	Archives []string `type:"existingdir" help:"Also verify the archived records, in this directory and in <data>/audit-archives. Repeatable." placeholder:"DIR"`
+	Archives []string `type:"existingdir" help:"Also verify the archives in this directory, and fail if one is neither there nor in <data>/audit-archives. Repeatable." placeholder:"DIR"`
 }
 
 // Run prints a line for each chain and each problem, and fails if there is a problem.

@@ -454,6 +454,14 @@ func (o *Opened) Files() (out []string) {
 	return out
 }
 
+// ReadFile returns the content of one of Files.
+func (o *Opened) ReadFile(name string) ([]byte, error) {
+	if s, ok := o.secrets["files/"+name]; ok {
+		return slices.Clone(s.content), nil
+	}
+	return fs.ReadFile(os.DirFS(o.dir), "files/"+name)
+}
+
 // ReadAttachment returns data of [Source.Attach], or an error that wraps fs.ErrNotExist.
 func (o *Opened) ReadAttachment(name string) ([]byte, error) {
 	return fs.ReadFile(os.DirFS(o.dir), attachmentPrefix+name)

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
@@ -13,43 +15,35 @@ import (
 	"github.com/sotto-edge/sotto/kms/audit"
 )
 
-const auditPageSize = 1000
-
 // ListConfig configures ListAudit.
 type ListConfig struct {
 	Data, Database string
 	Domain         string // of the chain
 	EventPrefix    string
-	After          int64 // row number
+	After          int64    // row number
+	Archives       []string // further directories
 }
 
-// ListAudit prints the records of one audit chain as JSON lines. It does not verify them.
+// ListAudit prints the records of one audit chain as JSON lines, archived ones included. It fails
+// after printing if some are left out. It does not verify those in the database.
 func ListAudit(ctx context.Context, c ListConfig, out io.Writer) (err error) {
 	s, err := store.Inspect(ctx, service.KMSData(c.Data, c.Database).Store())
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	for encoder := json.NewEncoder(out); ; {
-		var rows []audit.Row
-		if err := s.View(ctx, func(tx *store.Tx) (err error) {
-			rows, err = audit.Rows(tx, c.Domain, c.After, auditPageSize)
-			return err
-		}); err != nil {
-			return err
-		}
-		if len(rows) == 0 && c.After == 0 {
-			return errors.New("the domain " + c.Domain + " has no audit log; `sotto kms audit verify` lists the domains")
-		} else if len(rows) == 0 {
+	encoder, found := json.NewEncoder(out), false
+	dirs := slices.Concat(c.Archives, []string{auditarchive.LocateDirectory(c.Data)})
+	err = auditarchive.List(ctx, s, dirs, c.Domain, c.After, func(r audit.Row) error {
+		if found = true; !strings.HasPrefix(r.Event, c.EventPrefix) {
 			return nil
 		}
-		for _, r := range rows {
-			if c.After = r.Seq; !strings.HasPrefix(r.Event, c.EventPrefix) {
-				continue
-			}
-			if err := encoder.Encode(auditarchive.NewRecord(r)); err != nil {
-				return err
-			}
-		}
+		return encoder.Encode(auditarchive.NewRecord(r))
+	})
+	if omission, ok := errors.AsType[auditarchive.OmissionError](err); ok {
+		return fmt.Errorf("%w\nName the directories with other copies of the archives in --archives, or skip these rows with --after %d", err, omission.Last)
+	} else if err == nil && !found && c.After == 0 {
+		return errors.New("the domain " + c.Domain + " has no audit log; `sotto kms audit verify` lists the domains")
 	}
+	return err
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -75,14 +76,16 @@ func VerifyAudit(ctx context.Context, c VerifyConfig, out io.Writer) (problems i
 				r = anchored
 			}
 		}
-		note := "not verified without --archives"
-		if r.Archived.Seq > 0 && len(c.Archives)+len(archived) > 0 {
-			first, found := auditarchive.Verify(append(c.Archives, auditarchive.LocateDirectory(c.Data)), r.Org, r.Archived, archived)
-			r.Problems, note = append(found, r.Problems...), fmt.Sprintf("%d of them verified", r.Archived.Seq-first+1)
+		files, err := auditarchive.Verify(slices.Concat(c.Archives, []string{auditarchive.LocateDirectory(c.Data)}), r.Org, r.Archived, archived)
+		if err != nil {
+			return 0, err
 		}
-		if problems += printReport(out, r); r.Archived.Seq > 0 {
-			fmt.Fprintf(out, "  %d earlier rows are archived, %s\n", r.Archived.Seq, note)
+		if len(c.Archives)+len(archived) == 0 {
+			files.Missing = nil // they may be on other nodes
 		}
+		r.Problems = slices.Concat(files.Damaged, files.Missing, r.Problems)
+		problems += printReport(out, r)
+		printArchives(out, r.Archived.Seq, files, c.Archives)
 	}
 	for org := range anchors {
 		problems++
@@ -102,6 +105,25 @@ func printReport(out io.Writer, r audit.Report) int {
 		fmt.Fprintf(out, "  %s\n", p)
 	}
 	return len(r.Problems)
+}
+
+// printArchives says how many archived rows were verified, and which of them the given directories have.
+func printArchives(out io.Writer, archived int64, files auditarchive.Result, dirs []string) {
+	if verified := archived - files.First + 1; archived > 0 {
+		fmt.Fprintf(out, "  %d earlier rows are archived, %d of them verified\n", archived, verified)
+		for _, dir := range dirs {
+			fmt.Fprintf(out, "  %s has %d of them\n", dir, files.CountRows(dir))
+		}
+		switch onlyLocal := verified - files.CountRows(dirs...); {
+		case len(dirs) > 0 && onlyLocal > 0:
+			fmt.Fprintf(out, "  warning: %d of them are only in the data directory\n", onlyLocal)
+		case len(dirs) == 0 && verified < archived:
+			fmt.Fprintln(out, "  to verify the others, name their directories in --archives")
+		}
+	}
+	for _, path := range files.Unlinked {
+		fmt.Fprintf(out, "  not verified, because the chain does not lead to it: %s\n", path)
+	}
 }
 
 func chainName(org string) string { return cmp.Or(org, "the KMS itself") }

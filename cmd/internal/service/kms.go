@@ -24,7 +24,7 @@ func KMSData(dir, database string) *supervisor.Data {
 	return &supervisor.Data{
 		Name: "kms", Dir: dir, Database: database, Domains: append(keyring.Domains(), sharedstate.Domain, servicesettings.Domain),
 		Files:    []string{"static-seed", "certificate.pem", "certificate-key.pem", "issuers.pem"},
-		Archives: &supervisor.Archives{Dir: auditarchive.LocateDirectory(""), Check: auditarchive.CheckRestored},
+		Archives: &supervisor.Archives{Dir: auditarchive.LocateDirectory(""), Check: auditarchive.CheckRestored, CheckFile: auditarchive.CheckFile},
 	}
 }
 

@@ -3,6 +3,7 @@ package supervisor
 import (
 	"cmp"
 	"context"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -80,6 +81,8 @@ type Archives struct {
 	// Check compares the files in a directory with a database. It returns the number of records that
 	// precede the oldest file, and fails if later ones are missing.
 	Check func(ctx context.Context, database store.Config, dir string) (absent int64, err error)
+	// CheckFile returns the number of records in one file, or 0 and an error if it is damaged.
+	CheckFile func(name string, content io.Reader) (records int64, err error)
 }
 
 // HasDatabase reports whether the service has a database, and not only files.

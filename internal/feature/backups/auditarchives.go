@@ -1,7 +1,6 @@
 package backups
 
 import (
-	"compress/gzip"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -84,6 +83,9 @@ func (c *auditCopier) copyMissing(ctx context.Context, open func(dir string) (de
 		switch name := c.formatName(info); {
 		case !auditCopyName().MatchString(name):
 		case sizes[name] <= info.Size():
+			if damage := c.checkOriginal(entry.Name()); damage != nil { // its readable part may be all that is left
+				c.log.Error("backing up a damaged audit archive; `sotto restore --files-only` replaces it if an intact copy exists", "err", damage)
+			}
 			err = c.writeCopy(ctx, m, name)
 		default:
 			present = append(present, File{Name: name, Size: sizes[name]})
@@ -117,6 +119,7 @@ func (c *auditCopier) replaceDamaged(ctx context.Context, m *mirror, copies []Fi
 		if defect == nil || isInterruption(defect) {
 			return
 		}
+		// A damaged archive must not replace a copy of which only the digest is damaged.
 		failure := c.checkOriginal(auditCopyName().FindStringSubmatch(f.Name)[1])
 		if failure == nil {
 			failure = c.writeCopy(ctx, m, f.Name)
@@ -142,21 +145,23 @@ func checkAuditCopy(ctx context.Context, dir destination.Place, f File) error {
 	return f.checkContent(ctx, dir, f.Name)
 }
 
-// checkOriginal keeps a damaged archive from replacing a copy of which only the digest is damaged.
+// checkOriginal fails if an archive is damaged.
 func (c *auditCopier) checkOriginal(name string) error {
-	file, err := os.Open(filepath.Join(c.locateOriginals(), name))
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	content, err := gzip.NewReader(file)
-	if err == nil {
-		_, err = io.Copy(io.Discard, content)
-	}
-	if err != nil {
-		return fmt.Errorf("%s is damaged, and its copy may be: %w", file.Name(), err)
+	file := filepath.Join(c.locateOriginals(), name)
+	if _, err := c.target.checkAuditArchive(file); err != nil {
+		return fmt.Errorf("%s is damaged, and its copy may be: %w", file, err)
 	}
 	return nil
+}
+
+// checkAuditArchive returns the number of records in a file, and fails if it is absent or damaged.
+func (t Target) checkAuditArchive(file string) (records int64, err error) {
+	content, err := os.Open(file)
+	if err != nil {
+		return 0, err
+	}
+	defer content.Close()
+	return t.archives.CheckFile(filepath.Base(file), content)
 }
 
 func (c *auditCopier) formatName(file fs.FileInfo) string {

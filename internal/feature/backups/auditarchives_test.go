@@ -2,7 +2,6 @@ package backups
 
 import (
 	"bytes"
-	"compress/gzip"
 	"context"
 	"errors"
 	"io"
@@ -34,6 +33,11 @@ func (m *machine) expectAuditArchive() string {
 			return 0, errors.Join(err, errors.New("not intact"))
 		}
 		return 0, nil
+	}, CheckFile: func(_ string, file io.Reader) (int64, error) {
+		if content, err := io.ReadAll(file); string(content) != "records" {
+			return 0, errors.Join(err, errors.New("not intact"))
+		}
+		return 1, nil
 	}}
 	return filepath.Join(kms.Dir, "archives", auditArchive)
 }
@@ -96,8 +100,7 @@ func TestDamagedCopyOfAnAuditArchiveIsReplacedFromAnIntactOriginal(t *testing.T)
 		h := newHistory(t, 0)
 		m := h.machines[0]
 		original := m.expectAuditArchive()
-		var archive bytes.Buffer
-		must.Succeed(t, gzip.NewWriter(&archive).Close(), os.MkdirAll(filepath.Dir(original), 0o700), os.WriteFile(original, archive.Bytes(), 0o600))
+		writeAuditArchive(t, original)
 		backUp := func() {
 			<-time.After(time.Hour)
 			_, _, _ = m.writeSet(fault{})
@@ -116,7 +119,7 @@ func TestDamagedCopyOfAnAuditArchiveIsReplacedFromAnIntactOriginal(t *testing.T)
 			backUp()
 			plain, err := age.Decrypt(bytes.NewReader(must.Get(os.ReadFile(copied))(t)), h.key)
 			must.Succeed(t, err)
-			if content, err := io.ReadAll(plain); err != nil || !bytes.Equal(content, archive.Bytes()) {
+			if content, err := io.ReadAll(plain); err != nil || string(content) != "records" {
 				t.Errorf("after damage to %q, the copy has %x: %v", files, content, err)
 			}
 		}
@@ -150,6 +153,31 @@ func TestNodeWithoutTheLeaseCopiesItsAuditArchives(t *testing.T) {
 		to := must.Get(new(follower).openThrough(c)(kmsName + "/" + auditDir))(t)
 		if to.Remove(t.Context(), copies[0].Name()) == nil || putStream(t.Context(), to, "", "../"+copies[0].Name(), strings.NewReader("")) == nil {
 			t.Error("a service can remove a copy, or write outside the directory")
+		}
+	})
+}
+
+func TestRestoreReplacesADamagedAuditArchive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHistory(t, 0)
+		m := h.machines[0]
+		original := m.expectAuditArchive()
+		writeAuditArchive(t, original)
+		for range 2 { // the second set adds a longer copy, of the damaged file
+			<-time.After(time.Hour)
+			_, _, err := m.writeSet(fault{})
+			must.Succeed(t, err, os.WriteFile(original, []byte("damaged records"), 0o600))
+		}
+		other := h.newMachine()
+		for _, c := range []RestoreConfig{{Verify: true}, {Force: true}, {FilesOnly: true}} {
+			file := other.expectAuditArchive()
+			must.Succeed(t, os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte("damaged"), 0o600))
+			var out strings.Builder
+			c.KeyFile, c.From = h.keyFile, h.to
+			err := Restore(t.Context(), c, other.node.ListTargets(), &out)
+			if content := must.Get(os.ReadFile(file))(t); err != nil || strings.Contains(out.String(), "lacks") || c.Verify == (string(content) == "records") {
+				t.Errorf("%+v: the file has %q: %v\n%s", c, content, err, &out)
+			}
 		}
 	})
 }

@@ -1,19 +1,21 @@
 package backups
 
 import (
-	"cmp"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"filippo.io/age"
 
+	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/internal/control/destination"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
@@ -29,16 +31,13 @@ func (r *restorer) restoreAuditArchives(ctx context.Context, j *restoreJob) erro
 	t := j.target
 	dir, database := filepath.Join(t.Dir, t.archives.Dir), t.Store
 	if r.cfg.Verify {
-		if slices.ContainsFunc(j.staged.Files(), func(name string) bool { return strings.HasPrefix(name, t.archives.Dir+"/") }) {
-			return nil // a manual backup contains them
-		}
 		temporary, err := os.MkdirTemp("", ".sotto-audit-check-")
 		if err != nil {
 			return err
 		}
 		defer os.RemoveAll(temporary)
 		dir, database = temporary, store.Config{Database: filepath.Join(temporary, "check.db"), Domains: t.Store.Domains}
-		if err := j.staged.Load(ctx, database); err != nil {
+		if err := errors.Join(j.staged.Load(ctx, database), j.copyAuditArchives(dir)); err != nil {
 			return err
 		}
 	}
@@ -46,17 +45,79 @@ func (r *restorer) restoreAuditArchives(ctx context.Context, j *restoreJob) erro
 		return err
 	}
 	return j.asOwner(func() error {
-		switch absent, err := t.archives.Check(ctx, database, dir); {
-		case err != nil:
-			r.reportDefect("the backup lacks archived records: %v", err)
-		case absent > 0:
-			fmt.Fprintf(r.out, "warning: the backup lacks the archives of the %d oldest audit records\n", absent)
+		if !t.checkAuditChain(ctx, database, dir, r.out) {
+			r.defects++
 		}
 		return ctx.Err()
 	})
 }
 
-// fetchAuditArchives decrypts the copies whose originals a directory lacks.
+// checkAuditChain warns of the records that the archives of a backup lack. It reports whether at most
+// the oldest ones are absent.
+func (t Target) checkAuditChain(ctx context.Context, database store.Config, dir string, out io.Writer) bool {
+	absent, err := t.archives.Check(ctx, database, dir)
+	if err != nil {
+		fmt.Fprintf(out, "warning: the backup lacks archived records: %v\n", err)
+	} else if absent > 0 {
+		fmt.Fprintf(out, "warning: the backup lacks the archives of the %d oldest audit records\n", absent)
+	}
+	return err == nil
+}
+
+// listAuditArchives returns the archives in a manual backup, by their names from the data directory.
+func (j *restoreJob) listAuditArchives() []string {
+	return slices.DeleteFunc(j.staged.Files(), func(name string) bool {
+		return j.target.archives == nil || path.Dir(name) != j.target.archives.Dir
+	})
+}
+
+// copyAuditArchives copies the archives in a manual backup to a directory.
+func (j *restoreJob) copyAuditArchives(dir string) error {
+	for _, name := range j.listAuditArchives() {
+		content, err := j.staged.ReadFile(name)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, path.Base(name)), content, 0o600)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keepBetterAuditArchives drops the archives from a manual backup that would replace a better file.
+func (j *restoreJob) keepBetterAuditArchives() error {
+	for _, name := range j.listAuditArchives() {
+		content, err := j.staged.ReadFile(name)
+		if err != nil {
+			return err
+		}
+		records, _ := j.target.archives.CheckFile(path.Base(name), bytes.NewReader(content)) // none if it is damaged
+		if local, _ := j.target.checkAuditArchive(filepath.Join(j.target.Dir, name)); local > records {
+			j.staged.Manifest.Entries = slices.DeleteFunc(j.staged.Manifest.Entries, func(e backup.Entry) bool { return e.Name == "files/"+name })
+		}
+	}
+	return nil
+}
+
+// installAuditArchive writes a file unless one with as many intact records exists. Of two intact files
+// with one name, the longer begins earlier. A damaged file counts as having no records.
+func (r *restorer) installAuditArchive(t Target, file string, content []byte, records int64) error {
+	local, damage := t.checkAuditArchive(file)
+	isAbsent := errors.Is(damage, fs.ErrNotExist)
+	if !isAbsent && local >= records {
+		return nil
+	}
+	if err := errors.Join(atomicfile.Folder(filepath.Dir(file)), atomicfile.Put(file, content, 0o600)); err != nil {
+		return err
+	}
+	if !isAbsent && damage != nil && !r.cfg.Verify {
+		fmt.Fprintf(r.out, "%s was damaged (%v); replaced it with the backup's copy\n", file, damage)
+	}
+	return nil
+}
+
+// fetchAuditArchives decrypts the copies whose originals are absent from a directory, or damaged.
 func (r *restorer) fetchAuditArchives(ctx context.Context, t Target, dir string, asOwner func(func() error) error) (err error) {
 	from := r.cfg.source.Guard(place.Folder{In: filepath.Dir(r.cfg.From), Name: auditDir})
 	if r.cfg.FromDestination() {
@@ -68,14 +129,9 @@ func (r *restorer) fetchAuditArchives(ctx context.Context, t Target, dir string,
 	if err != nil {
 		return fmt.Errorf("restore: list the audit archives: %w", err)
 	}
-	// Of two files with one name, the longer begins earlier.
-	for _, name := range slices.SortedFunc(maps.Keys(sizes), func(a, b string) int { return cmp.Or(cmp.Compare(sizes[b], sizes[a]), cmp.Compare(a, b)) }) {
+	for _, name := range slices.Sorted(maps.Keys(sizes)) {
 		match := auditCopyName().FindStringSubmatch(name)
 		if match == nil {
-			continue
-		}
-		file := filepath.Join(dir, match[1])
-		if _, err := os.Lstat(file); err == nil {
 			continue
 		}
 		content, err := decryptCopy(ctx, from, name, r.identities)
@@ -86,7 +142,11 @@ func (r *restorer) fetchAuditArchives(ctx context.Context, t Target, dir string,
 			continue
 		}
 		if err == nil {
-			err = asOwner(func() error { return errors.Join(atomicfile.Folder(dir), atomicfile.Put(file, content, 0o600)) })
+			records, damage := t.archives.CheckFile(match[1], bytes.NewReader(content))
+			if damage != nil {
+				fmt.Fprintf(r.out, "warning: %s/%s is the copy of a damaged archive (%v)\n", auditDir, name, damage)
+			}
+			err = asOwner(func() error { return r.installAuditArchive(t, filepath.Join(dir, match[1]), content, records) })
 		}
 		if err != nil {
 			return fmt.Errorf("restore: copy the audit archives: %w; after fixing that, repeat the command with --files-only", err)

@@ -160,7 +160,7 @@ func (j *restoreJob) stage(ctx context.Context, identities []age.Identity) (err 
 			return nil
 		}
 		j.keepNodeIdentity()
-		return errors.Join(j.checkRejectedSpan(), j.checkVacant(ctx))
+		return errors.Join(j.checkRejectedSpan(), j.checkVacant(ctx), j.keepBetterAuditArchives())
 	})
 }
 

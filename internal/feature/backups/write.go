@@ -143,6 +143,9 @@ func (c WriteConfig) writePart(ctx context.Context, target Target, recipients []
 		if m, err = backup.Write(ctx, part, source, recipients...); err == nil && target.hasDatabase() {
 			err = target.getLossMarker().Probe(ctx) // another node may have created the tables again
 		}
+		if err == nil && target.archives != nil {
+			target.checkAuditChain(ctx, target.Store, filepath.Join(target.Dir, target.archives.Dir), out)
+		}
 		return err
 	})
 	if err == nil {

@@ -1,5 +1,6 @@
 // Package auditarchive moves the old records of a KMS's audit log into files
-// (docs/reference/kms.md#archives). Call [Archiver.ArchiveDue] periodically, and [Verify] for the files.
+// (docs/reference/kms.md#archives). Call [Archiver.ArchiveDue] periodically. [Verify] and [List] read
+// the files.
 //
 // Guarantees:
 //   - A record leaves the database only once its file is durable, the whole chain has verified, and

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -75,9 +76,8 @@ func (r rig) archive(days int) error {
 func (r rig) verify(anchors ...audit.Anchor) (archived, first int64, problems []audit.Problem) {
 	for _, report := range must.Get(r.Keyring.Audit().VerifyAll(r.t.Context(), r.Store))(r.t) {
 		if problems = append(problems, report.Problems...); report.Org == host {
-			var found []audit.Problem
-			first, found = Verify([]string{r.Dir}, host, report.Archived, anchors)
-			archived, problems = report.Archived.Seq, append(problems, found...)
+			files := must.Get(Verify([]string{r.Dir}, host, report.Archived, anchors))(r.t)
+			archived, first, problems = report.Archived.Seq, files.First, slices.Concat(problems, files.Damaged, files.Missing)
 		}
 	}
 	return archived, first, problems
@@ -174,8 +174,9 @@ func TestInterruptionLosesNothing(t *testing.T) {
 		if stop := DescribeStop(r.archive(40)); stop.Cause != Failed {
 			t.Errorf("without a directory: %+v", stop)
 		}
+		must.Succeed(t, os.Remove(r.Dir))
 		r.expectArchived(0)
-		must.Succeed(t, os.Remove(r.Dir), r.barrier.Seal())
+		must.Succeed(t, r.barrier.Seal())
 		if _, err := r.archiveBatch(t.Context(), audit.Anchor{}, 50, time.Now()); err == nil || len(must.Get(os.ReadDir(r.Dir))(t)) != 1 {
 			t.Errorf("a sealed KMS should write the file, and fail at the checkpoint: %v", err)
 		}
@@ -219,12 +220,31 @@ func TestRestoredArchivesAreComparedWithTheCheckpoint(t *testing.T) {
 	})
 }
 
+func TestListMissesNoRowThatIsArchivedMeanwhile(t *testing.T) {
+	r := open(t, storetest.SQLite)
+	must.Succeed(t, r.archive(40))
+	next := int64(51)
+	must.Succeed(t, List(t.Context(), r.Store, []string{r.Dir}, host, next-1, func(row audit.Row) error {
+		if row.Seq != next {
+			t.Fatalf("row %d, want %d", row.Seq, next)
+		}
+		if next++; row.Seq == 60 {
+			return r.archive(20)
+		}
+		return nil
+	}))
+	if r.expectArchived(200); next != 303 { // with two checkpoints
+		t.Errorf("the list ends before row %d", next)
+	}
+}
+
 func FuzzReadLines(f *testing.F) {
 	f.Add(`{"format":1,"chain":"example.org"}` + "\n" + `{"row":1,"event":"e"}`)
 	last := Record{Row: 1, Event: "e"}.toRow(host).Chain(nil)
 	f.Fuzz(func(t *testing.T, text string) {
-		var rows []audit.Anchor
-		if _, err := readLines(strings.NewReader(text), host, last, func(a audit.Anchor) { rows = append(rows, a) }); err == nil && (len(rows) != 1 || rows[0] != last) {
+		var rows []audit.Row
+		name, _ := parseName(formatName(host, last))
+		if _, err := readLines(strings.NewReader(text), name, func(r audit.Row) { rows = append(rows, r) }); err == nil && (len(rows) != 1 || rows[0].Hash != last.Hash) {
 			t.Errorf("accepted %v", rows)
 		}
 	})

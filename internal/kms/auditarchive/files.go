@@ -9,13 +9,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
+	"strconv"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/kms/audit"
 )
@@ -74,87 +73,90 @@ func writeFile(dir, org string, previous, last audit.Anchor, rows []audit.Row) e
 	}
 	// A file of this name may begin earlier: the database was then restored to a later checkpoint.
 	path := filepath.Join(dir, formatName(org, last))
-	if begin, err := readPath(path, org, last, nil); err == nil && begin.Seq <= previous.Seq {
+	if s, err := readPath(path, nil); err == nil && s.last == last && s.previous.Seq <= previous.Seq {
 		return atomicfile.Sync(dir)
 	}
 	return atomicfile.Put(path, content.Bytes(), 0o600)
 }
 
-func readPath(path, org string, last audit.Anchor, visit func(audit.Anchor)) (audit.Anchor, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return audit.Anchor{}, err
-	}
-	defer f.Close()
-	content, err := gzip.NewReader(f)
-	if err != nil {
-		return audit.Anchor{}, err
-	}
-	return readLines(content, org, last, visit)
+// fileName is what the name of a file says about its last row.
+type fileName struct {
+	org        string
+	seq        int64
+	hashPrefix string // in hex
 }
 
-// readLines checks that the rows lead to last, and returns the row that precedes them.
-func readLines(content io.Reader, org string, last audit.Anchor, visit func(audit.Anchor)) (previous audit.Anchor, _ error) {
+var namePattern = lazyregexp.New(`^(.+)_([0-9]{12,18})_([0-9a-f]{16})\.jsonl\.gz$`)
+
+func parseName(name string) (_ fileName, ok bool) {
+	match := namePattern().FindStringSubmatch(name)
+	if match == nil {
+		return fileName{}, false
+	}
+	seq, _ := strconv.ParseInt(match[2], 10, 64) // 18 digits fit
+	return fileName{match[1], seq, match[3]}, true
+}
+
+// span is the rows of a file: those after previous, up to last.
+type span struct{ previous, last audit.Anchor }
+
+func (s span) countRows() int64 { return s.last.Seq - s.previous.Seq }
+
+// CheckFile returns the number of records in a file, and fails unless they lead to the hash in its name.
+func CheckFile(name string, compressed io.Reader) (records int64, err error) {
+	s, err := readFile(name, compressed, nil)
+	return s.countRows(), err
+}
+
+func readPath(path string, visit func(audit.Row)) (span, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return span{}, err
+	}
+	defer f.Close()
+	return readFile(filepath.Base(path), f, visit)
+}
+
+// readFile is the only reader of archives. The rows that visit receives are valid only if it succeeds.
+func readFile(name string, compressed io.Reader, visit func(audit.Row)) (span, error) {
+	want, ok := parseName(name)
+	if !ok {
+		return span{}, errors.New("not the name of an archive")
+	}
+	content, err := gzip.NewReader(compressed)
+	if err != nil {
+		return span{}, err
+	}
+	return readLines(content, want, visit)
+}
+
+func readLines(content io.Reader, want fileName, visit func(audit.Row)) (span, error) {
 	lines := bufio.NewScanner(content)
 	lines.Buffer(nil, maxLineBytes)
 	var h header
-	if !lines.Scan() || json.Unmarshal(lines.Bytes(), &h) != nil || h.Format != 1 || h.Chain != org || h.After < 0 || h.After >= last.Seq {
-		return previous, errors.New("not an archive of this chain")
+	if !lines.Scan() || json.Unmarshal(lines.Bytes(), &h) != nil || h.Format != 1 || h.Chain != want.org || h.After < 0 || h.After >= want.seq {
+		return span{}, errors.New("not an archive of this chain")
 	}
-	hash, _ := hex.DecodeString(h.Previous) // a wrong one does not lead to last
-	previous.Seq = h.After
+	hash, _ := hex.DecodeString(h.Previous) // a wrong one does not lead to the last row
+	previous := audit.Anchor{Seq: h.After}
 	copy(previous.Hash[:], hash)
 	position := previous
 	for lines.Scan() {
 		var r Record
-		if json.Unmarshal(lines.Bytes(), &r) != nil || r.Row != position.Seq+1 || r.Row > last.Seq {
-			return previous, fmt.Errorf("row %d is missing or malformed", position.Seq+1)
+		if json.Unmarshal(lines.Bytes(), &r) != nil || r.Row != position.Seq+1 || r.Row > want.seq {
+			return span{}, fmt.Errorf("row %d is missing or malformed", position.Seq+1)
 		}
-		if position = chainRow(position, r.toRow(org)); visit != nil {
-			visit(position)
-		}
-	}
-	if lines.Err() == nil && position != last {
-		return previous, errors.New("rows were modified or removed")
-	}
-	return previous, lines.Err()
-}
-
-// Verify follows a chain back from its checkpoint, through the files in some directories. It returns
-// the first row that it has verified. The oldest files may be absent, unless an anchor is in them.
-func Verify(dirs []string, org string, archived audit.Anchor, anchors []audit.Anchor) (first int64, problems []audit.Problem) {
-	paths := map[string]string{}
-	for _, dir := range dirs {
-		entries, _ := os.ReadDir(dir) // its files are then reported as missing
-		for _, e := range entries {
-			paths[e.Name()] = filepath.Join(dir, e.Name())
+		row := r.toRow(want.org)
+		position = chainRow(position, row)
+		if row.Hash = position.Hash; visit != nil {
+			visit(row)
 		}
 	}
-	hasOlder := func(last audit.Anchor) bool {
-		return slices.ContainsFunc(slices.Collect(maps.Keys(paths)), func(name string) bool {
-			return strings.HasPrefix(name, org+"_") && name < formatName(org, audit.Anchor{Seq: last.Seq})
-		})
+	if err := lines.Err(); err != nil {
+		return span{}, err
 	}
-	anchors, last := slices.Clone(anchors), archived
-	for last.Seq > 0 {
-		name := formatName(org, last)
-		if paths[name] == "" {
-			if last == archived || hasOlder(last) {
-				problems = append(problems, audit.Problem{Seq: last.Seq, What: "the archive " + name + " is missing"})
-			}
-			break
-		}
-		previous, err := readPath(paths[name], org, last, func(row audit.Anchor) {
-			anchors = slices.DeleteFunc(anchors, func(a audit.Anchor) bool { return a == row })
-		})
-		if err != nil {
-			problems = append(problems, audit.Problem{Seq: last.Seq, What: name + ": " + err.Error()})
-			break
-		}
-		last = previous
+	if position.Seq != want.seq || hex.EncodeToString(position.Hash[:8]) != want.hashPrefix {
+		return span{}, errors.New("rows were modified or removed")
 	}
-	for _, a := range anchors {
-		problems = append(problems, audit.Problem{Seq: a.Seq, What: "named by an anchor, but in no archive with that hash"})
-	}
-	return last.Seq + 1, problems
+	return span{previous, position}, nil
 }

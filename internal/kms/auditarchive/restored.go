@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
-	"github.com/sotto-edge/sotto/kms/seal"
 )
 
 var listTruncated = audit.Domain.Query(`SELECT org FROM audit_head h WHERE NOT EXISTS (SELECT 1 FROM audit_row r WHERE r.org = h.org AND r.seq = 1)`)
@@ -32,15 +30,17 @@ func CheckRestored(ctx context.Context, database store.Config, dir string) (abse
 		return 0, err
 	}
 	for _, org := range orgs {
-		report, err := audit.New(seal.New(time.Now), time.Now).Verify(ctx, s, org)
+		checkpoint, err := findCheckpoint(ctx, s, org)
 		if err != nil {
 			return 0, err
 		}
-		first, problems := Verify([]string{dir}, org, report.Archived, nil)
-		if len(problems) > 0 {
-			return 0, fmt.Errorf("the audit records of %s up to %s", org, problems[0])
+		r, err := Verify([]string{dir}, org, checkpoint, nil)
+		if err != nil {
+			return 0, err
+		} else if p, found := r.findBreak(); found {
+			return 0, fmt.Errorf("the audit records of %s up to %s", org, p)
 		}
-		absent += first - 1
+		absent += r.First - 1
 	}
 	return absent, nil
 }

@@ -56,6 +56,8 @@ func (q auditQuery) matches(r audit.Row) bool {
 type auditPage struct {
 	Records []json.RawMessage `json:"records"`
 	Next    int64             `json:"next,omitempty"` // the before of the next page
+	// Archived is the number of rows before the first one in the database. No page has them.
+	Archived int64 `json:"archived,omitempty"`
 }
 
 // listAudit returns the organization's records, newest first. Reading is audited, because the log
@@ -65,7 +67,13 @@ func listAudit(ctx context.Context, c call, q auditQuery) (page auditPage, err e
 		return page, err
 	}
 	if err := c.Store.View(ctx, func(tx *store.Tx) (err error) {
-		page, err = scanAudit(tx, c.Host, q)
+		if page, err = scanAudit(tx, c.Host, q); err != nil {
+			return err
+		}
+		oldest, err := audit.Rows(tx, c.Host, 0, 1)
+		if len(oldest) > 0 {
+			page.Archived = oldest[0].Seq - 1
+		}
 		return err
 	}); err != nil {
 		return page, err

@@ -128,6 +128,17 @@ func TestConsentNeedsIndependentOfficers(t *testing.T) {
 	}
 }
 
+func TestAuditPageCountsArchivedRecords(t *testing.T) {
+	f := newFixture(t)
+	must.Succeed(t, f.Keyring.Record(t.Context(), audit.Entry{Org: host, Event: "test", Outcome: audit.Done}))
+	must.Succeed(t, f.Store.Update(t.Context(), func(tx *store.Tx) error {
+		return f.Keyring.Audit().Truncate(tx, host, 1, audit.Anchor{Seq: 1})
+	}))
+	if got := f.run(security, "", "list-audit", `{"event":"disclosure"}`); !strings.Contains(got, `"archived":1`) {
+		t.Errorf("the page does not mention the archived record: %s", got)
+	}
+}
+
 // TestAuditPages reads records whose escaping is as long as possible.
 func TestAuditPages(t *testing.T) {
 	f := newFixture(t)

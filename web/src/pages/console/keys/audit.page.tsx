@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
 import { consoleText } from '../../../ui/text/console';
 import { lookUpNames } from '../accounts/names';
 import { NameCell, OutcomeBadge } from '../accounts/parts';
@@ -44,10 +45,13 @@ function showRecord(row: Row): void {
 
 function KeyAudit(): VNode {
   const filter = useForm({ event: '', outcome: '' });
+  const [archived, setArchived] = useState(0);
   const load = async ({ search, cursor, limit }: PageRequest): Promise<{ rows: Row[]; next: string }> => {
     let [records, before, requests] = [[] as AuditRecord[], Number(cursor), 0];
     do {
-      ({ records, next: before = 0 } = await runCommand(account, 'list-audit', { ...filter.values, actor: search, before, limit }));
+      const page = await runCommand(account, 'list-audit', { ...filter.values, actor: search, before, limit });
+      ({ records, next: before = 0 } = page);
+      setArchived(page.archived ?? 0);
     } while (records.length === 0 && before > 0 && ++requests < maxEmptyRequests);
     const names = await lookUpNames(records.map((record) => record.actor));
     return { rows: records.map((record) => ({ ...record, actorName: names.get(record.actor ?? '')?.label })), next: before > 0 ? String(before) : '' };
@@ -55,6 +59,7 @@ function KeyAudit(): VNode {
   return (
     <>
       <PageHeader title={t('title')} description={t('description')}><Button action="verify" onClick={verifyLog}>{t('verify')}</Button></PageHeader>
+      {archived > 0 && <Notice>{t('archived', { count: formatNumber(archived) })}</Notice>}
       <PagedTable label={t('title')} load={load} dependencies={[filter.values]} searchLabel={t('searchActor')} pageSize={25} rowKey={(row) => String(row.row)} empty={t('empty')}
         filters={(
           <>

@@ -90,7 +90,7 @@ interface Commands {
   'detach-resource': [{ resource: string }, Nothing];
   'withdraw-consent': [{ type: string }, Nothing];
   'remove-service': [{ name: string }, Nothing];
-  'list-audit': [AuditQuery, { records: AuditRecord[]; next?: number }];
+  'list-audit': [AuditQuery, { records: AuditRecord[]; next?: number; archived?: number }];
   'verify-audit': [Nothing, { records: number; head: string; problems: string[] }];
   'list-sign-ins': [Nothing, WaitingSignIn[]];
   'confirm-sign-in': [{ account: string; code: string }, { confirmed: boolean }];

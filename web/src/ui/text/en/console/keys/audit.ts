@@ -10,6 +10,7 @@ export default {
   verify: 'Verify integrity',
   intact: 'The hash chain is intact. Records verified: {count}',
   modified: 'The log has been modified or is damaged.',
+  archived: 'The oldest records ({count}) have left the database, so this page neither shows nor verifies them. “sotto kms audit list” reads their archives.',
   anchorHelp: 'Keep this anchor elsewhere. With it, “sotto kms audit verify -anchor” also detects a rolled-back database.',
   'event.key.release': 'Key releases',
   'event.disclosure': 'eDiscovery and archives',

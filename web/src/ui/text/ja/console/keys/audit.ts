@@ -12,6 +12,7 @@ export default {
   verify: '整合性を検証',
   intact: 'ハッシュチェーンは正常です（{count} 件を検証）',
   modified: 'ログが改ざんされているか、破損しています。',
+  archived: '古い記録 {count} 件はデータベースにないため、このページでは表示も検証もされません。アーカイブの内容は「sotto kms audit list」で確認できます。',
   anchorHelp: 'このアンカーを別の場所に保管してください。「sotto kms audit verify -anchor」に渡すと、データベースの巻き戻しも検出できます。',
   'event.key.release': '鍵の提供',
   'event.disclosure': '電子情報開示とアーカイブ',
