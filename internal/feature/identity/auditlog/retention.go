@@ -13,54 +13,61 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/holdcheck"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
-	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
 const deletionBatch = 1000
 
 var (
-	listOldest   = core.Domain.Query(`SELECT number, at, actor || ' ' || object FROM id_audit WHERE number > ? ORDER BY number LIMIT ?`)
+	listOldest   = core.Domain.Query(`SELECT number, at, actor, device, object || ' ' || reason FROM id_audit WHERE number > ? ORDER BY number LIMIT ?`)
 	deleteRecord = core.Domain.Query(`DELETE FROM id_audit WHERE number = ?`)
 	countBefore  = core.Domain.Query(`SELECT count(*) FROM id_audit WHERE at < ?`)
-
-	accountID = lazyregexp.New(`\b[ub]_[a-z0-9]+`)
 )
 
 // FindHeld returns those of the accounts that a legal hold covers.
 type FindHeld func(ctx context.Context, accounts []string) ([]string, error)
 
 type agedRecord struct {
-	number   int64
-	accounts []string
+	number              int64
+	actor, device, text string
+	accounts            []string // that it names
 }
 
-// DeleteBefore deletes the records from before a time, except those that name a held account.
+// DeleteBefore deletes the records from before a time, except those that name a held account by its ID,
+// by a present or former address, or by one of its devices.
 func (l *Log) DeleteBefore(ctx context.Context, cutoff time.Time, findHeld FindHeld) error {
-	isHeld := map[string]bool{}
+	var names aliases
+	isHeld := map[string]bool{} // the others are checked for each batch, because a hold may begin meanwhile
+	isKept := func(r agedRecord) bool {
+		return slices.ContainsFunc(r.accounts, func(a string) bool { return isHeld[a] })
+	}
 	for after := int64(0); ; {
 		records, last, err := l.listExpired(ctx, after, cutoff)
+		if err == nil && len(records) > 0 && names == nil {
+			names, err = core.Read(ctx, l.core, readAliases)
+		}
 		if err != nil || len(records) == 0 {
 			return err
 		}
 		var unknown []string
-		for _, r := range records {
-			for _, account := range r.accounts {
-				if _, known := isHeld[account]; !known {
-					isHeld[account], unknown = false, append(unknown, account)
-				}
+		for i := range records {
+			r := &records[i]
+			if r.device != "" && isAccountID(r.actor) && names[r.device] == nil { // id_device forgets a device long before the log does
+				names[r.device] = []string{r.actor}
+			}
+			if r.accounts = names.findAccounts(r.actor + " " + r.device + " " + r.text); !isKept(*r) {
+				unknown = append(unknown, r.accounts...)
 			}
 		}
-		held, err := findHeld(ctx, unknown)
+		slices.Sort(unknown)
+		held, err := findHeld(ctx, slices.Compact(unknown))
 		if err != nil {
 			return err
 		}
 		for _, account := range held {
 			isHeld[account] = true
 		}
-		records = slices.DeleteFunc(records, func(r agedRecord) bool {
-			return slices.ContainsFunc(r.accounts, func(a string) bool { return isHeld[a] })
-		})
+		records = slices.DeleteFunc(records, isKept)
 		if err := l.core.Update(ctx, func(tx *store.Tx) error {
 			for _, r := range records {
 				if _, err := tx.Exec(deleteRecord, r.number); err != nil {
@@ -82,10 +89,10 @@ func (l *Log) listExpired(ctx context.Context, after int64, cutoff time.Time) (r
 		records = nil
 		return store.Each(tx, listOldest, []any{after, deletionBatch}, func(row store.Row) (bool, error) {
 			var at int64
-			var names string
-			err := row.Scan(&last, &at, &names)
-			if at < store.Micros(cutoff) {
-				records = append(records, agedRecord{last, accountID().FindAllString(names, -1)})
+			var r agedRecord
+			err := row.Scan(&r.number, &at, &r.actor, &r.device, &r.text)
+			if last = r.number; at < store.Micros(cutoff) {
+				records = append(records, r)
 			}
 			return true, err
 		})

@@ -251,6 +251,9 @@ func (m accountMapper) updateProfile(a *core.Account) error {
 				return err
 			}
 		}
+		if err := m.record("account.email", a.ID+": "+a.Email+" to "+email); err != nil {
+			return err
+		}
 	}
 	a.Name, a.Email = name, email
 	if err := accounts.Update(m.tx, *a); err != nil {
