@@ -40,6 +40,9 @@ func (v recordingList) Run(c *ctl.Client) error {
 			if reason != "" {
 				video += " (" + reason + ")"
 			}
+			if r.TracksKept != "" {
+				video += ", tracks kept (" + r.TracksKept + ")"
+			}
 			fmt.Fprintf(w, "%s\t%s\t%s\t%v\t%d\t%s\t%d\t%s\t%s\n", r.ID, r.Room, r.Started.Local().Format(time.DateTime),
 				time.Duration(r.Seconds)*time.Second, r.Bytes, video, r.Lost, r.Owner, r.Title)
 		}

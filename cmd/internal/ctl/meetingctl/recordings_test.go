@@ -20,7 +20,10 @@ import (
 // serveRecording returns a client of an admin API that has one recording. A download contains the name of its format.
 func serveRecording(t *testing.T, r admin.StoredRecording) *ctl.Client {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
-		if name := path.Base(request.URL.Path); request.Method == http.MethodGet && name != r.ID {
+		if name := path.Base(request.URL.Path); name == "recordings" {
+			_ = json.NewEncoder(w).Encode(map[string][]admin.StoredRecording{"recordings": {r}})
+			return
+		} else if request.Method == http.MethodGet && name != r.ID {
 			_, _ = w.Write([]byte(name))
 			return
 		}
@@ -62,5 +65,14 @@ func TestDownloadSaysThatTheTracksWereDeleted(t *testing.T) {
 				t.Errorf("output:\n%s", text)
 			}
 		})
+	}
+}
+
+func TestListSaysWhyTracksAreKept(t *testing.T) {
+	var output strings.Builder
+	client := serveRecording(t, admin.StoredRecording{ID: "r1", EncryptedVideo: admin.EncryptedVideoState{State: "ready"}, TracksKept: "incomplete_video"})
+	client.Stdout = &output
+	if err := (recordingList{}).Run(client); err != nil || !strings.Contains(output.String(), "ready, tracks kept (incomplete_video)") {
+		t.Errorf("%v: %s", err, &output)
 	}
 }

@@ -50,6 +50,7 @@ type testCluster struct {
 	nodes  map[string]*testNode
 	held   string // account
 	// renderErr fails the renderings, which otherwise write the names of the parts' files.
+	renderNotes  []string
 	renderErr    error
 	duringRender func() // may be nil
 	events       []string
@@ -142,7 +143,7 @@ func (c *testCluster) Render(ctx context.Context, job Job, video io.Writer) (_ [
 			return err
 		}))
 	}
-	return nil, errors.Join(err, c.renderErr)
+	return c.renderNotes, errors.Join(err, c.renderErr)
 }
 
 func (c *testCluster) OfferKey(context.Context, string, string) (KeyOffer, error) {

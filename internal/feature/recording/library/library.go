@@ -21,6 +21,7 @@ import (
 	"net/http"
 	"os/exec"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -117,6 +118,7 @@ type Library struct {
 	counters  counters
 
 	uploadFailing atomic.Bool // the last run of the uploader has failed
+	keptTracks    sync.Map    // by recording, the last logged reason for keeping its tracks
 }
 
 // New returns a Library. The caller runs its Parts.
@@ -324,6 +326,9 @@ func (l *Library) ListRecordings(ctx context.Context, rooms []string) ([]admin.S
 	for i, c := range chains {
 		list[i] = c.describe()
 		list[i].Title = titles[list[i].ID]
+	}
+	if err := l.explainKeptTracks(ctx, chains, list); err != nil {
+		return nil, err
 	}
 	return list, err
 }

@@ -68,15 +68,54 @@ func FindRemainingVideos(parts []string) (plain string, encrypted []string, ok b
 	return "", encrypted, true
 }
 
-// deleteExpiredTracks deletes this node's tracks of the old recordings that have a complete video. It
-// has the video of an unencrypted one made, for the next run.
-func (l *Library) deleteExpiredTracks(ctx context.Context, keep time.Duration) error {
-	var cutoff time.Time
-	if err := l.view(ctx, func(tx *store.Tx) error {
+// Reasons for which tracks outlive their retention. A legal hold is not among them, because it is confidential.
+const (
+	keptMissingPart     = "missing_part"
+	keptNoVideo         = "no_video"
+	keptIncompleteVideo = "incomplete_video"
+	keptNoEscrow        = "no_escrow"
+)
+
+func (l *Library) findTrackCutoff(ctx context.Context, keep time.Duration) (cutoff time.Time, err error) {
+	err = l.view(ctx, func(tx *store.Tx) error {
 		now, err := tx.RetentionTime(time.Now())
 		cutoff = now.Add(-keep)
 		return err
-	}); err != nil {
+	})
+	return cutoff, err
+}
+
+func (c chain) hasEndedBy(cutoff time.Time) bool {
+	last := c.last()
+	return !last.Running && !last.Started.Add(last.Duration).After(cutoff)
+}
+
+// explainKeptTracks sets TracksKept in the descriptions of the recordings whose tracks are overdue.
+func (l *Library) explainKeptTracks(ctx context.Context, chains []chain, list []admin.StoredRecording) error {
+	if l.cfg.KeepTracks <= 0 {
+		return nil
+	}
+	cutoff, err := l.findTrackCutoff(ctx, l.cfg.KeepTracks)
+	if err != nil {
+		return err
+	}
+	return l.view(ctx, func(tx *store.Tx) (err error) {
+		for i, c := range chains {
+			if c.hasEndedBy(cutoff) && !c.lacksTracks() {
+				if list[i].TracksKept, _, err = l.findReasonToKeepTracks(tx, c); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// deleteExpiredTracks deletes this node's tracks of the old recordings that have a complete video. It
+// has the video of an unencrypted one made, for the next run.
+func (l *Library) deleteExpiredTracks(ctx context.Context, keep time.Duration) error {
+	cutoff, err := l.findTrackCutoff(ctx, keep)
+	if err != nil {
 		return err
 	}
 	chains, err := l.listChains(ctx, nil)
@@ -85,17 +124,28 @@ func (l *Library) deleteExpiredTracks(ctx context.Context, keep time.Duration) e
 	}
 	isOwn := func(p Part) bool { return p.Node == l.cfg.Node && !p.TracksDeleted }
 	for _, c := range chains {
-		if last := c.last(); last.Running || last.Started.Add(last.Duration).After(cutoff) || c.describe().Incomplete || !slices.ContainsFunc(c, isOwn) {
+		if !c.hasEndedBy(cutoff) || !slices.ContainsFunc(c, isOwn) {
 			continue
 		}
-		if !c.isEncrypted() && c.video().State == videoNone && c.last().Node == l.cfg.Node {
+		if !c.describe().Incomplete && !c.isEncrypted() && c.video().State == videoNone && c.last().Node == l.cfg.Node {
 			_, _ = l.prepareVideo(ctx, c) // the queue may be full
 			continue
 		}
-		switch failure := l.view(ctx, func(tx *store.Tx) error { return l.checkTrackDeletion(tx, c) }); {
-		case errors.Is(failure, admin.ErrRefused) || errors.Is(failure, admin.ErrNotFound):
+		var reason string
+		switch failure := l.view(ctx, func(tx *store.Tx) (err error) {
+			var owner string
+			if reason, owner, err = l.findReasonToKeepTracks(tx, c); err != nil || reason != "" {
+				return err
+			}
+			return checkHolds(tx, l.cfg.Accounts, c[0].ID, owner)
+		}); {
+		case errors.Is(failure, errHeld):
 		case failure != nil:
 			return failure
+		case reason != "":
+			if logged, _ := l.keptTracks.Swap(c[0].ID, reason); logged != reason {
+				l.cfg.Log.Warn("a recording keeps its tracks beyond recording.tracks_keep_days", "recording", c[0].ID, "reason", reason)
+			}
 		default:
 			if failure := (download{l, c}).checkVideo(ctx); failure != nil {
 				err = errors.Join(err, fmt.Errorf("recording %s keeps its tracks: %w", c[0].ID, failure))
@@ -111,31 +161,34 @@ func (l *Library) deleteExpiredTracks(ctx context.Context, keep time.Duration) e
 	return err
 }
 
-// checkTrackDeletion refuses under a legal hold, and unless the owner and compliance can open a whole video.
-func (l *Library) checkTrackDeletion(tx *store.Tx, c chain) error {
+// findReasonToKeepTracks returns no reason if the owner and compliance officers can open a whole video.
+func (l *Library) findReasonToKeepTracks(tx *store.Tx, c chain) (reason, owner string, err error) {
 	all, err := catalog.GetRecording(tx, c[0].ID)
-	if err != nil {
-		return err
+	switch {
+	case err != nil:
+		return "", "", err
+	case c.describe().Incomplete || len(all.ListParts()) != len(c):
+		return keptMissingPart, "", nil
+	case !c.isEncrypted() && c.video().State != videoReady:
+		return keptNoVideo, "", nil
+	case !c.isEncrypted():
+		return "", all.Owner(), nil
 	}
-	if len(all.ListParts()) != len(c) {
-		return admin.ErrRefused
+	e, err := catalog.FindEntry(tx, c[0].ID)
+	if err == nil {
+		e, err = l.states.resolveState(tx, e)
 	}
-	hasVideo := c.video().State == videoReady
-	if c.isEncrypted() {
-		e, err := catalog.FindEntry(tx, c[0].ID)
-		if err == nil {
-			e, err = l.states.resolveState(tx, e)
-		}
-		if err != nil {
-			return err
-		}
-		hasVideo = e.State == catalog.StateReady && e.Reason == "" && !e.Pending && e.Parts == len(c) && len(e.Notes) == 0 &&
-			slices.ContainsFunc(c, func(p Part) bool { return p.EscrowsFileKey })
+	switch {
+	case err != nil && !errors.Is(err, admin.ErrNotFound):
+		return "", "", err
+	case err != nil || e.State != catalog.StateReady:
+		return keptNoVideo, "", nil
+	case e.Reason != "" || e.Pending || e.Parts != len(c) || len(e.Notes) > 0:
+		return keptIncompleteVideo, "", nil
+	case !slices.ContainsFunc(c, func(p Part) bool { return p.EscrowsFileKey }):
+		return keptNoEscrow, "", nil
 	}
-	if !hasVideo {
-		return admin.ErrRefused
-	}
-	return checkHolds(tx, l.cfg.Accounts, c[0].ID, all.Owner())
+	return "", all.Owner(), nil
 }
 
 // deleteTracks marks the part last, so that the next run completes an interrupted deletion.

@@ -3,6 +3,7 @@ package library
 import (
 	"archive/zip"
 	"bytes"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -91,6 +92,29 @@ func TestTracksGoOnlyIfTheVideoServesEveryone(t *testing.T) {
 			b.expectTracks(number, age < time.Hour)
 		}
 	})
+}
+
+func TestListSaysWhyTracksAreKept(t *testing.T) {
+	c, a, _ := newTestCluster(t, storetest.SQLite, nil)
+	var logged strings.Builder
+	a.cfg.KeepTracks, a.cfg.Log = time.Hour, slog.New(slog.NewTextHandler(&logged, nil))
+	expectReason := func(want string) {
+		t.Helper()
+		a.expectTracks(1, true)
+		a.expectTracks(1, true)
+		got := must.Get(a.ListRecordings(t.Context(), nil))(t)[0].TracksKept
+		if got != want || want != "" && strings.Count(logged.String(), "reason="+want) != 1 {
+			t.Errorf("the tracks are kept for %q, want %q once in the log:\n%s", got, want, &logged)
+		}
+	}
+	a.recordEntry(2*time.Hour, record.Manifest{Encrypted: true})
+	a.addFiles(1, "1-video.rtp", FileKeyEscrow)
+	expectReason("no_video")
+	c.renderNotes = []string{NoteMissingMedia + ":Ann"}
+	a.work()
+	expectReason("incomplete_video")
+	a.cfg.KeepTracks = 3 * time.Hour
+	expectReason("")
 }
 
 func TestOwnerSeesThatTheTracksWereDeleted(t *testing.T) {

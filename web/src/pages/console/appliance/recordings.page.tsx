@@ -16,12 +16,13 @@ type Recording = Admin['StoredRecording'];
 const limit = 500;
 const stateTones = { none: 'neutral', preparing: 'warning', ready: 'good', failed: 'danger', unavailable: 'neutral' } as const;
 
-function RecordingState({ recording: { video: { state, reason }, incomplete, tracksDeleted } }: { recording: Recording }): VNode {
+function RecordingState({ recording: { video: { state, reason }, incomplete, tracksDeleted, tracksKept } }: { recording: Recording }): VNode {
   return (
     <div class="row">
       <Badge tone={stateTones[state]}>{reason ? t(`reason.${reason}`) : t.value('state', state)}</Badge>
       {incomplete && <Badge tone="warning">{t('incomplete')}</Badge>}
       {tracksDeleted && <Badge tone="neutral">{t('tracksDeleted')}</Badge>}
+      {tracksKept && <Badge tone="warning">{t(`tracksKept.${tracksKept}`)}</Badge>}
     </div>
   );
 }
