@@ -7,11 +7,7 @@ type MessagingFederation struct {
 
 // validateFederation checks the keys of other tables that federated messaging depends on.
 func (c Config) validateFederation(wrong func(key, format string, args ...any)) {
-	switch {
-	case !c.Messaging.Federation:
-	case len(c.KMS.Peers) == 0:
-		wrong("messaging.federation", "set without kms.peers: list the other installations there")
-	case c.KMS.Domain != c.Identity.Domain:
+	if c.Messaging.Federation && len(c.KMS.Peers) > 0 && c.KMS.Domain != c.Identity.Domain {
 		wrong("messaging.federation", "kms.domain and identity.domain must be the same")
 	}
 }

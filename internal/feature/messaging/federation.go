@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/federation"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/net/peerclient"
+	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
@@ -44,5 +45,6 @@ func openFederation(m *Messaging, service *spaces.Config) (*federation.Service, 
 	service.Publishers, service.CheckMember = append(service.Publishers, s), federation.GuardSpaceIDs(service.CheckMember)
 	obs.Expose(m.cfg.Metrics, "sotto_messaging_federation", func() (federation.Stats, error) { return s.Stats(), nil })
 	m.AddTask("messaging federation", s.Run)
+	m.AddTask("messaging federation resync", store.FollowEpochs(m.cfg.Store, s.Resync))
 	return s, nil
 }

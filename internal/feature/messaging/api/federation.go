@@ -18,6 +18,9 @@ type Federation interface {
 	// CheckAdmission asks the installations of foreign members whether they accept new members. space
 	// is empty for a new space.
 	CheckAdmission(ctx context.Context, actor, space string, change wire.MemberChange) error
+	// FindDirect returns the foreign space that a new direct space would duplicate. Call it after
+	// CheckAdmission.
+	FindDirect(ctx context.Context, actor string, in wire.NewSpace) (space wire.Space, found bool, err error)
 }
 
 // standalone is the Federation of an installation without peers.
@@ -36,6 +39,11 @@ func (standalone) ForwardTyping(context.Context, string, string, int64) (bool, e
 // MergeSpaces implements Federation.
 func (standalone) MergeSpaces(_ context.Context, _ string, local wire.Spaces, _ string, _ int) (wire.Spaces, error) {
 	return local, nil
+}
+
+// FindDirect implements Federation.
+func (standalone) FindDirect(context.Context, string, wire.NewSpace) (wire.Space, bool, error) {
+	return wire.Space{}, false, nil
 }
 
 // CheckAdmission implements Federation.

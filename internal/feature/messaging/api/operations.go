@@ -77,8 +77,11 @@ func (s *Server) registerSpaces() {
 			if err := s.cfg.Federation.CheckAdmission(ctx, actor, "", wire.MemberChange{Add: in.Body.Members}); err != nil {
 				return nil, err
 			}
-			var space wire.Space
-			err := s.cfg.GuardMembers(ctx, actor, in.Body.ID, in.Body.Members, func() (err error) {
+			space, found, err := s.cfg.Federation.FindDirect(ctx, actor, in.Body)
+			if err != nil || found {
+				return Reply(space, err)
+			}
+			err = s.cfg.GuardMembers(ctx, actor, in.Body.ID, in.Body.Members, func() (err error) {
 				space, err = service.Spaces.Create(spaces.WithOwner(ctx, CallerOf(ctx).Claims.Owner), actor, in.Body)
 				return err
 			})

@@ -55,10 +55,7 @@ func (s *Service) CheckJoin(ctx context.Context, space string, accounts ...strin
 }
 
 func readMembers(tx *store.Tx, space string) ([]string, error) {
-	return store.All(tx, listMembers, []any{space}, func(row store.Row) (account string, err error) {
-		err = row.Scan(&account)
-		return account, err
-	})
+	return store.All(tx, listMembers, []any{space}, scanAccount)
 }
 
 // requestAdmission sends the members after a change to each peer that has one of them.

@@ -8,7 +8,9 @@
 // Guarantees:
 //   - A peer speaks only for accounts of its own domain, and only about spaces that it hosts.
 //   - Each request and each event passes the external policies of both organizations.
-//   - After events were lost, the affected accounts get a resync event.
+//   - After events were lost or a block was lifted, the affected accounts get a resync event.
+//   - An appliance whose database was restored gets its accounts' memberships back from their homes.
+//   - An account can leave a space whose home is unreachable. The home learns of it when it is back.
 //   - An unreachable peer delays a list of spaces by at most listTimeout, and no local operation.
 package federation
 
@@ -87,13 +89,15 @@ func New(cfg Config) *Service {
 	return s
 }
 
-// Run sends events to the peers until the context ends.
+// Run sends events to the peers, and recovers from their loss, until the context ends.
 func (s *Service) Run(ctx context.Context) error {
-	var senders sync.WaitGroup
+	var tasks sync.WaitGroup
 	for _, p := range s.peers {
-		senders.Go(func() { s.sendBatches(ctx, p) })
+		for _, task := range []func(context.Context, *peer){s.sendBatches, s.recoverRoutes, s.followBlock, s.followDepartures} {
+			tasks.Go(func() { task(ctx, p) })
+		}
 	}
-	senders.Wait()
+	tasks.Wait()
 	return nil
 }
 
@@ -110,7 +114,11 @@ func (s *Service) Stats() Stats {
 
 // checkPolicy refuses communication with a peer that the local organization does not allow.
 func (s *Service) checkPolicy(ctx context.Context, p *peer) error {
-	return s.cfg.Database.View(ctx, func(tx *store.Tx) error { return s.cfg.Policy.CheckOrganizations(tx, s.cfg.Domain, p.domain) })
+	err := s.cfg.Database.View(ctx, func(tx *store.Tx) error { return s.cfg.Policy.CheckOrganizations(tx, s.cfg.Domain, p.domain) })
+	if hasCode(err, wire.CodeForbidden) {
+		signal(p.refused)
+	}
+	return err
 }
 
 // isAccountOf reports whether an account is a user of a domain. Bots do not federate: the rules of

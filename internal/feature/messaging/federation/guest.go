@@ -59,7 +59,7 @@ func (s *Service) Forward(w http.ResponseWriter, r *http.Request, caller api.Cal
 	}
 	s.forwarded.Add(1)
 	if collection != "" {
-		return true, p.proxy(w, r, path, caller.Account)
+		return true, s.proxyOrDismiss(w, r, p, path, membership{caller.Account, space})
 	}
 	if r.Method != http.MethodGet {
 		return false, nil

@@ -54,6 +54,11 @@ func (h handler) serve(w http.ResponseWriter, r *http.Request) error {
 		return wire.Errorf(wire.CodeUnauthorized, "not authenticated as a peer; check kms.peers, kms.peer_roots_file and the clocks of both installations")
 	case !p.limiter.Allow():
 		return wire.Errorf(wire.CodeRateLimited, "too many requests; the limit for an installation is %d per second", requestsPerSecond)
+	case route == "POST /events" && p.failNextBatch.Swap(false), route == "POST /accounts" && p.failNextQuery.Swap(false):
+		w.WriteHeader(http.StatusServiceUnavailable) // without a problem, so that it counts as a failure of the link
+		return nil
+	case route == "POST /memberships":
+		return h.serveMemberships(w, r, p)
 	case route == "POST /events":
 		err = h.serveEvents(w, r, p)
 	case route == "POST /accounts":

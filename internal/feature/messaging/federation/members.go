@@ -23,10 +23,7 @@ func ReadLastNotice(tx *store.Tx, space string) (noted int64, err error) {
 func (s *Service) FetchMembers(ctx context.Context, space string) ([]wire.Member, error) {
 	var accounts []string
 	if err := s.routes.database.View(ctx, func(tx *store.Tx) (err error) {
-		accounts, err = store.All(tx, listRouted, []any{space}, func(row store.Row) (account string, err error) {
-			err = row.Scan(&account)
-			return account, err
-		})
+		accounts, err = store.All(tx, listRouted, []any{space}, scanAccount)
 		return err
 	}); err != nil {
 		return nil, err

@@ -32,25 +32,42 @@ type peer struct {
 	key         keyCache
 	backlog     backlog
 	limiter     *rate.Limiter
+	pageLimiter *rate.Limiter // of POST /memberships
 	// down is set while batches fail. Requests of clients then fail at once.
 	down atomic.Bool
 	// heard is signaled by an authenticated request from a peer that is down.
 	heard chan struct{}
 	// accountsChanged is signaled when the peer announces a change in the state of its accounts.
 	accountsChanged chan struct{}
+	// refused is signaled when the local policy refuses communication with the peer.
+	refused chan struct{}
+	// routesStale is signaled when the memberships at the peer must be fetched again.
+	routesStale chan struct{}
+	// departed is signaled when a departure has been stored for the peer.
+	departed chan struct{}
+	// failNextQuery and failNextBatch are set by provokeResync.
+	failNextQuery, failNextBatch atomic.Bool
 }
 
 func newPeer(cfg *Config, domain, url string) *peer {
 	return &peer{
 		cfg: cfg, domain: domain, url: url, limiter: rate.NewLimiter(requestsPerSecond, 5*requestsPerSecond), heard: make(chan struct{}, 1),
-		accountsChanged: make(chan struct{}, 1),
-		backlog:         backlog{lost: true, ready: make(chan struct{}, 1)}, // an earlier process may have ended with events in its backlog
+		accountsChanged: make(chan struct{}, 1), refused: make(chan struct{}, 1), routesStale: make(chan struct{}, 1), departed: make(chan struct{}, 1),
+		pageLimiter: rate.NewLimiter(membershipPagesPerSecond, membershipPagesPerSecond),
+		backlog:     backlog{lost: true, ready: make(chan struct{}, 1)}, // an earlier process may have ended with events in its backlog
 	}
 }
 
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
+	default:
+	}
+}
+
+func drain(c chan struct{}) {
+	select {
+	case <-c:
 	default:
 	}
 }

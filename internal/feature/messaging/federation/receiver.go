@@ -32,7 +32,7 @@ func (s *Service) receiveBatch(ctx context.Context, p *peer, b batch) error {
 		return wire.Errorf(wire.CodeTooLarge, "a batch has at most %d items", maxBatchItems)
 	}
 	// Routes are kept even while a policy blocks the peer, so that the spaces return with the policy.
-	if err := s.routes.add(ctx, p.domain, slices.DeleteFunc(announced, func(m membership) bool { return !s.isLocal(m) })); err != nil {
+	if err := s.addRoutes(ctx, p, announced); err != nil {
 		return err
 	}
 	if err := s.checkPolicy(ctx, p); hasCode(err, wire.CodeForbidden) {
@@ -56,6 +56,11 @@ func (s *Service) receiveBatch(ctx context.Context, p *peer, b batch) error {
 		s.cfg.Clients.Publish(behind, wire.Event{Type: wire.TypeResync})
 	}
 	return s.receiveRings(ctx, p, b.Rings)
+}
+
+// addRoutes records those memberships at a peer that are of local accounts. It modifies the slice.
+func (s *Service) addRoutes(ctx context.Context, p *peer, memberships []membership) error {
+	return s.routes.add(ctx, p.domain, slices.DeleteFunc(memberships, func(m membership) bool { return !s.isLocal(m) }))
 }
 
 func (s *Service) isLocal(m membership) bool {

@@ -26,7 +26,7 @@ const (
 
 // A local space hides a foreign one with the same ID, so that a peer cannot take it over.
 const selectRoutes = `SELECT f.space, f.domain, f.state FROM msg_foreign_space f
-	WHERE f.account = ? AND NOT EXISTS (SELECT 1 FROM msg_space s WHERE s.id = f.space)`
+	WHERE f.account = ? AND f.state <> '` + departedState + `' AND NOT EXISTS (SELECT 1 FROM msg_space s WHERE s.id = f.space)`
 
 var (
 	listRoutes  = Domain.Query(selectRoutes)
@@ -35,17 +35,29 @@ var (
 	touchRoute  = Domain.Query(`UPDATE msg_foreign_space SET noted = ? WHERE account = ? AND space = ? AND domain = ?`)
 	findRoute   = Domain.Query(`SELECT domain FROM msg_foreign_space WHERE account = ? AND space = ?`)
 	insertRoute = Domain.Query(`INSERT INTO msg_foreign_space (account, space, domain, state, noted) VALUES (?, ?, ?, '', ?)`)
-	setState    = Domain.Query(`UPDATE msg_foreign_space SET state = ? WHERE account = ? AND space = ? AND domain = ?`)
-	deleteRoute = Domain.Query(`DELETE FROM msg_foreign_space WHERE account = ? AND space = ? AND domain = ? AND noted < ?`)
+	setState    = Domain.Query(`UPDATE msg_foreign_space SET state = ? WHERE account = ? AND space = ? AND domain = ? AND state <> '` + departedState + `'`)
+	deleteRoute = Domain.Query(`DELETE FROM msg_foreign_space WHERE account = ? AND space = ? AND domain = ? AND noted < ? AND state = ''`)
 	eraseRoutes = Domain.Query(`DELETE FROM msg_foreign_space WHERE account = ?`)
 	listGuests  = Domain.Query(`SELECT account, space FROM msg_member WHERE account LIKE ? AND (account, space) > (?, ?) ORDER BY account, space LIMIT ?`)
 	listMembers = Domain.Query(`SELECT account FROM msg_member WHERE space = ?`)
+
+	listRoutedAccounts = Domain.Query(`SELECT DISTINCT account FROM msg_foreign_space WHERE domain = ?`)
 )
 
 // membership is an account in a space.
 type membership struct {
 	Account string `json:"account"`
 	Space   string `json:"space"`
+}
+
+func scanMembership(row store.Row) (m membership, err error) {
+	err = row.Scan(&m.Account, &m.Space)
+	return m, err
+}
+
+func scanAccount(row store.Row) (account string, err error) {
+	err = row.Scan(&account)
+	return account, err
 }
 
 // route says which peer hosts a space of a local account.
@@ -158,11 +170,17 @@ func (r routes) saveStates(ctx context.Context, account string, known []route, s
 // listGuests returns a page of the memberships of a peer's accounts in local spaces.
 func (r routes) listGuests(ctx context.Context, domain string, after membership) (page []membership, err error) {
 	err = r.database.View(ctx, func(tx *store.Tx) (err error) {
-		page, err = store.All(tx, listGuests, []any{"%@" + domain, after.Account, after.Space, membershipsPage}, func(row store.Row) (m membership, err error) {
-			err = row.Scan(&m.Account, &m.Space)
-			return m, err
-		})
+		page, err = store.All(tx, listGuests, []any{"%@" + domain, after.Account, after.Space, membershipsPage}, scanMembership)
 		return err
 	})
 	return page, err
+}
+
+// listAccounts returns the local accounts that have a route to a peer.
+func (r routes) listAccounts(ctx context.Context, domain string) (accounts []string, err error) {
+	err = r.database.View(ctx, func(tx *store.Tx) (err error) {
+		accounts, err = store.All(tx, listRoutedAccounts, []any{domain}, scanAccount)
+		return err
+	})
+	return accounts, err
 }

@@ -59,6 +59,14 @@ func (b *backlog) add(bytes int, extend func(*batch)) {
 	signal(b.ready)
 }
 
+// markLost makes a resync follow the next batch.
+func (b *backlog) markLost() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.lost = true
+	signal(b.ready)
+}
+
 func (b *backlog) take() (pending batch, lost bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
