@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -55,4 +56,19 @@ func writeLibrary(t *testing.T, s *server) string {
 		s.runClient(t, "sign-up", email, s.invite(t, email, "member"))
 	}
 	return s.runClient(t, "write-library", author, owner)
+}
+
+// writeConversation creates a hidden direct space, and a reaction of the kind that follows the first 100.
+func writeConversation(t *testing.T, s *server) string {
+	const author, reader = "quentin@example.org", "rita@example.org"
+	for _, email := range []string{author, reader} {
+		s.runClient(t, "sign-up", email, s.invite(t, email, "member"))
+	}
+	record := s.runClient(t, "write-conversation", author, reader)
+	// A message with this version counts as full.
+	updateRows(t, filepath.Join(s.DataDir, "core.db"),
+		"UPDATE msg_message SET reactions_version = version WHERE space = '"+decodeJSON[struct{ Space string }](t, record).Space+"'")
+	s.runClient(t, "react", record)
+	updateRows(t, filepath.Join(s.DataDir, "core.db"), "UPDATE msg_reaction SET sender = sender") // fails without a row
+	return record
 }

@@ -39,6 +39,8 @@ type feature struct {
 const administrator = "alice@example.org"
 
 var features = []feature{
+	// The first, because it restarts the server and archives all audit records so far.
+	{name: "audit archive", since: "04c89282", write: writeAuditArchive, check: checkAuditArchive},
 	{
 		name: "administration", since: "812db1cf", write: writeAdministration, check: checkAdministration,
 		reports: []string{"admin-tokens list", "groups members Research", "features get -group Research", "directories list", "oauth list", "bots list"},
@@ -64,7 +66,7 @@ var features = []feature{
 		name: "schedule", since: "812db1cf", write: writeWithClient("write-schedule"), check: checkWithClient("check-schedule"),
 		// A series ends at most 400 days ahead, and is no longer listed then.
 		undate: map[string]string{"core.db": fmt.Sprintf(
-			"UPDATE scheduled_meeting SET local_start = '2099-01-01T09:30', repeat_until = '2099-01-15', ends = %d",
+			"UPDATE scheduled_meeting SET local_start = '2099-01-01T09:30', repeat_until = '2099-01-15', ends = %d WHERE ends < %[1]d",
 			time.Date(2099, 1, 15, 1, 15, 0, 0, time.UTC).UnixMicro())},
 	},
 	{
@@ -91,6 +93,8 @@ var features = []feature{
 	{name: "library", since: "bf7ea736", write: writeLibrary, check: checkWithClient("check-library")},
 	{name: "owned rooms", since: "d2f72762", write: writeAsNewUser("write-owned-rooms", "olivia@example.org"), check: checkWithClient("check-owned-rooms")},
 	{name: "threads", since: "d2f72762", write: writeAsNewUser("write-followed-thread", "peggy@example.org"), check: checkWithClient("check-followed-thread")},
+	{name: "conversation", since: "04c89282", write: writeConversation, check: checkWithClient("check-conversation")},
+	{name: "endless series", since: "04c89282", write: writeAsNewUser("write-endless-series", "sybil@example.org"), check: checkWithClient("check-endless-series")},
 }
 
 // listFeatures returns the features that a release has.

@@ -146,7 +146,7 @@ func listBackupStatuses(dir string) []string {
 // updateRows runs a statement in an SQLite database, and fails if it changes nothing.
 func updateRows(t *testing.T, file, statement string) {
 	t.Helper()
-	db, err := sql.Open("sqlite", file)
+	db, err := sql.Open("sqlite", file+"?_pragma=busy_timeout(60000)")
 	if err != nil {
 		t.Fatal(err)
 	}
