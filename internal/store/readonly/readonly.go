@@ -1,4 +1,4 @@
-// Package readonly reads which schemas a database has, and changes none of its files. Opening it through
+// Package readonly reads which schemas a database has, and changes none of its data. Opening it through
 // package store would move the write-ahead log of a killed process into the database.
 package readonly
 
@@ -30,6 +30,9 @@ func ListSchemas(ctx context.Context, database string) ([]string, error) {
 	return slices.Collect(maps.Keys(versions)), errors.Join(err, db.Close())
 }
 
+// logHeaderBytes is the size of a write-ahead log without frames.
+const logHeaderBytes = 32
+
 func listSQLiteSchemas(ctx context.Context, file string) (schemas []string, err error) {
 	if !exists(file) {
 		return nil, nil
@@ -38,12 +41,21 @@ func listSQLiteSchemas(ctx context.Context, file string) (schemas []string, err 
 		return nil, err
 	}
 	// Without these options, a reader creates the log and its index, or rebuilds the index in place.
-	options := "mode=ro&_pragma=busy_timeout(5000)"
-	if !exists(file + "-wal") {
-		options += "&immutable=1"
-	} else if exists(file + "-shm") {
-		options += "&readonly_shm=1"
+	// With readonly_shm, SQLite never accepts a log that has only its header.
+	if log, err := os.Stat(file + "-wal"); err != nil || log.Size() <= logHeaderBytes {
+		return readSQLiteSchemas(ctx, file, "&immutable=1")
 	}
+	if exists(file + "-shm") {
+		if schemas, err = readSQLiteSchemas(ctx, file, "&readonly_shm=1"); err == nil {
+			return schemas, nil
+		}
+	}
+	// Whatever the server can recover from must not stop it here. This changes only the index, which holds no data.
+	return readSQLiteSchemas(ctx, file, "")
+}
+
+func readSQLiteSchemas(ctx context.Context, file, options string) (schemas []string, err error) {
+	options = "mode=ro&_pragma=busy_timeout(5000)" + options
 	db, err := sql.Open("sqlite", (&url.URL{Scheme: "file", Path: file, RawQuery: options}).String())
 	if err != nil {
 		return nil, err
