@@ -37,6 +37,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -287,8 +288,9 @@ func hash(b []byte) string {
 // Opened is a backup that has been decrypted and found whole, unpacked in a folder that only its owner can read.
 type Opened struct {
 	Manifest Manifest
-	*aside
-	lacks []Entry // rows that only the full backup has
+	staging  *atomicfile.Staging
+	dir      string  // its path
+	lacks    []Entry // rows that only the full backup has
 	// secrets has the files that a storage key would cover, by entry name. They are never unpacked,
 	// because the disk keeps the content of a deleted file.
 	secrets map[string]secret
@@ -312,9 +314,10 @@ func Open(r io.Reader, dir string, identities ...age.Identity) (_ *Opened, err e
 		return nil, fmt.Errorf("backup: decrypt: the file is empty, damaged, unreadable or not a backup (%w)", err)
 	}
 	o := &Opened{secrets: map[string]secret{}}
-	if o.aside, err = newAside(dir); err != nil {
+	if o.staging, err = atomicfile.StageDirectory(dir); err != nil {
 		return nil, fmt.Errorf("backup: %w", err)
 	}
+	o.dir = o.staging.Name()
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, o.Close())
@@ -441,7 +444,7 @@ func (o *Opened) Close() error {
 		clear(s.content)
 	}
 	o.secrets = nil
-	return o.close()
+	return o.staging.Discard()
 }
 
 // Files are the names of the files, from the data folder.

@@ -264,12 +264,12 @@ func (o *Opened) restoreFile(ctx context.Context, cfg store.Config, force bool) 
 			}
 		}
 	}
-	beside, err := newAside(filepath.Dir(live))
+	beside, err := atomicfile.StageDirectory(filepath.Dir(live))
 	if err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
-	defer func() { err = errors.Join(err, beside.close()) }()
-	cfg.Database = filepath.Join(beside.dir, "restore.db")
+	defer func() { err = errors.Join(err, beside.Discard()) }()
+	cfg.Database = filepath.Join(beside.Name(), "restore.db")
 	if err := o.Load(ctx, cfg); err != nil {
 		return err
 	}

@@ -120,22 +120,10 @@ func LoadLine(path string, fresh func() string) (string, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return "", err
 	}
-	aside, err := os.CreateTemp(filepath.Dir(path), ".new-*") // mode 0600
-	if err != nil {
+	if err := atomicfile.Create(path, []byte(fresh()+"\n"), 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
 		return "", err
 	}
-	defer os.Remove(aside.Name())
-	_, err = aside.WriteString(fresh() + "\n")
-	if err == nil {
-		err = aside.Sync()
-	}
-	if err := errors.Join(err, aside.Close()); err != nil {
-		return "", err
-	}
-	if err := os.Link(aside.Name(), path); err != nil && !errors.Is(err, fs.ErrExist) {
-		return "", err
-	}
-	if err := atomicfile.Sync(filepath.Dir(path)); err != nil { // what is made from it may be on other disks by then
+	if err := atomicfile.Sync(filepath.Dir(path)); err != nil { // the process that was first may not have synced it yet
 		return "", err
 	}
 	text, err = os.ReadFile(path)

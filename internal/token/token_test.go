@@ -147,7 +147,7 @@ func TestSeedFile(t *testing.T) {
 	if info.Mode().Perm() != 0o600 {
 		t.Errorf("mode %v", info.Mode())
 	}
-	left, err := filepath.Glob(filepath.Join(filepath.Dir(path), ".new-*"))
+	left, err := filepath.Glob(filepath.Join(filepath.Dir(path), ".*"))
 	if err != nil || len(left) != 0 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}

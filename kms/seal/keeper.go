@@ -98,20 +98,14 @@ func NewFile(path, apart string) (Keeper, error) {
 	if err := outside(path, apart); err != nil {
 		return nil, err
 	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o400)
-	if err != nil {
-		return nil, fmt.Errorf("seal: %w", err)
-	}
 	key := make([]byte, keyLen)
 	_, _ = rand.Read(key)
 	line := append(make([]byte, 0, maxFileBytes), fileMark...) // one buffer, so that clear reaches every copy
 	line = append(encoding.AppendEncode(line, key), '\n')
-	_, err = f.Write(line)
-	clear(line)
-	// What it opens is written elsewhere, and must never be there without it: nor without its name.
-	if err = errors.Join(err, f.Sync(), f.Close(), atomicfile.Sync(filepath.Dir(path))); err != nil {
+	err := atomicfile.Create(path, line, 0o400)
+	if clear(line); err != nil {
 		clear(key)
-		return nil, errors.Join(fmt.Errorf("seal: %w", err), os.Remove(path))
+		return nil, fmt.Errorf("seal: %w", err)
 	}
 	return newSealing("file", key)
 }

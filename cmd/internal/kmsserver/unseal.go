@@ -39,6 +39,9 @@ func (c UnsealConfig) OpenBarrier(ctx context.Context, database *store.Store, da
 	if c.Sealed {
 		return barrier, nil
 	}
+	if !c.withoutFile() {
+		atomicfile.RemoveAbandoned(filepath.Dir(c.KeyFile))
+	}
 	wrapper, err := c.openWrapper(dataDir)
 	fresh := !c.withoutFile() && errors.Is(err, fs.ErrNotExist)
 	if fresh && sealkey.NeedsCredential(c.KeyFile) {

@@ -324,14 +324,11 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 	if err := k.room(k.known.Bytes); err != nil {
 		return name, 0, err
 	}
-	part, err := os.CreateTemp(k.cfg.Dir, ".part-*") // mode 0600
+	part, err := atomicfile.OpenUnnamed(k.cfg.Dir)
 	if err != nil {
 		return name, 0, err
 	}
 	defer func() { err = errors.Join(err, part.Close()) }()
-	if err := os.Remove(part.Name()); err != nil { // so that none is left, whatever ends this process
-		return name, 0, err
-	}
 	var m backup.Manifest
 	digest := sha256.New()
 	err = runStep(ctx, "the snapshot", k.known.Bytes, func(ctx context.Context) (err error) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,6 +29,7 @@ type migration struct {
 	from      store.Config
 	key       string // configuration key of the destination
 	url       string
+	isCopied  bool // an interrupted move has left only the renaming to do
 }
 
 // isService reports whether the directory belongs to a service, which may run as its own user.
@@ -51,12 +53,12 @@ type Destination struct {
 // databases that the configuration names. It checks all destinations first, compares every row, and
 // renames each file afterwards, so it can be repeated after a failure. core is the appliance's destination.
 func Migrate(ctx context.Context, dir string, core Destination, services supervisor.Descriptors, version string, out io.Writer) (err error) {
-	all := []migration{{supervisor.Core, dir, store.Config{Database: datadir.CoreDatabase(dir), Domains: core.Domains}, "store.database", core.URL}}
+	all := []migration{{supervisor.Core, dir, store.Config{Database: datadir.CoreDatabase(dir), Domains: core.Domains}, "store.database", core.URL, false}}
 	for _, d := range services {
 		if d.Data.HasDatabase() && (d.Configured || !d.Data.Optional || d.Data.Database != "") {
 			sqlite := *d.Data
 			sqlite.Database = ""
-			all = append(all, migration{sqlite.Name, sqlite.Dir, sqlite.Store(), d.Name + ".database", d.Data.Database})
+			all = append(all, migration{sqlite.Name, sqlite.Dir, sqlite.Store(), d.Name + ".database", d.Data.Database, false})
 		}
 	}
 	if !slices.ContainsFunc(all, func(m migration) bool { return m.url != "" }) {
@@ -72,6 +74,9 @@ func Migrate(ctx context.Context, dir string, core Destination, services supervi
 	defer func() { err = errors.Join(err, lock.Release()) }()
 	var due []migration
 	for _, m := range all {
+		if err := m.asOwner(func() error { atomicfile.RemoveAbandoned(m.dir); return nil }); err != nil {
+			return fmt.Errorf("migrate: %s: %w", m.name, err)
+		}
 		switch _, err := os.Lstat(m.from.Database); {
 		case errors.Is(err, fs.ErrNotExist):
 			fmt.Fprintf(out, "%s: no SQLite database to move\n", m.name)
@@ -80,7 +85,7 @@ func Migrate(ctx context.Context, dir string, core Destination, services supervi
 		case m.url == "":
 			fmt.Fprintf(out, "%s: stays on SQLite, because %s is not set\n", m.name, m.key)
 		default:
-			if err := m.asOwner(func() error { return checkDestination(ctx, m.destination()) }); errors.Is(err, ErrNotEmpty) {
+			if err := m.asOwner(func() error { return m.checkDestination(ctx) }); errors.Is(err, ErrNotEmpty) {
 				return fmt.Errorf("migrate: %s: %w. To keep its data instead of that in %s, move that file away", m.key, err, m.from.Database)
 			} else if err != nil {
 				return fmt.Errorf("migrate: %s: %w", m.key, err)
@@ -101,21 +106,29 @@ func (m migration) destination() store.Config {
 	return store.Config{Database: m.url, Domains: m.from.Domains}
 }
 
-// ErrNotEmpty is the error of [CheckEmpty] and [Migrate].
+// ErrNotEmpty is the error of [CheckVacant] and [Migrate].
 var ErrNotEmpty = errors.New("the database is not empty, perhaps because a node has already started with it: name another, or recreate it and lose its data")
 
-// CheckEmpty returns an error if a PostgreSQL database has tables of Sotto.
-func CheckEmpty(ctx context.Context, cfg store.Config) (err error) {
-	db, err := store.Inspect(ctx, cfg)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, db.Close()) }()
-	domains, err := db.PostgresDomains(ctx)
-	if err == nil && len(domains) > 0 {
-		err = ErrNotEmpty
+// checkDestination accepts a vacant database, and one with exactly the rows of the file.
+func (m *migration) checkDestination(ctx context.Context) error {
+	err := CheckVacant(ctx, m.destination())
+	if errors.Is(err, ErrNotEmpty) {
+		if m.isCopied = haveSameRows(ctx, m.from, m.destination()); m.isCopied {
+			return nil
+		}
 	}
 	return err
+}
+
+// haveSameRows reports false if it cannot read a database.
+func haveSameRows(ctx context.Context, a, b store.Config) bool {
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		return false
+	}
+	first, firstErr := backup.Write(ctx, io.Discard, backup.Source{Store: a}, key.Recipient())
+	second, secondErr := backup.Write(ctx, io.Discard, backup.Source{Store: b}, key.Recipient())
+	return firstErr == nil && secondErr == nil && maps.Equal(first.Tables, second.Tables)
 }
 
 func (m migration) run(ctx context.Context, version string, out io.Writer) (err error) {
@@ -126,22 +139,13 @@ func (m migration) run(ctx context.Context, version string, out io.Writer) (err 
 		}
 		defer func() { _ = lock.Release() }() // nothing was written to the lock file
 	}
-	snapshot, err := m.takeSnapshot(ctx, version)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, snapshot.Close()) }()
-	if snapshot.Manifest.Migrated != nil {
-		return fmt.Errorf("%w, so finish the upgrade first", store.ErrNewer)
-	}
-	if err := beginMove(ctx, m.url); err != nil {
-		return err
-	}
-	if err := snapshot.Load(ctx, m.destination()); err != nil {
-		return err
-	}
-	if err := finishMove(context.WithoutCancel(ctx), m.url); err != nil { // an interrupt must not skip the renaming
-		return err
+	summary := "the rows are already in PostgreSQL"
+	if !m.isCopied {
+		rows, err := m.copyRows(ctx, version)
+		if err != nil {
+			return err
+		}
+		summary = fmt.Sprintf("moved %d rows to PostgreSQL", rows)
 	}
 	file := m.from.Database
 	for _, part := range []string{"", "-wal", "-shm"} {
@@ -149,12 +153,30 @@ func (m migration) run(ctx context.Context, version string, out io.Writer) (err 
 			return err
 		}
 	}
-	var rows int64
+	fmt.Fprintf(out, "%s: %s; the old database is now %s\n", m.name, summary, file+datadir.MigratedSuffix)
+	return atomicfile.Sync(filepath.Dir(file))
+}
+
+// copyRows removes its snapshot before it returns, because nobody repeats a move whose file is renamed.
+func (m migration) copyRows(ctx context.Context, version string) (rows int64, err error) {
+	snapshot, err := m.takeSnapshot(ctx, version)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, snapshot.Close()) }()
+	if snapshot.Manifest.Migrated != nil {
+		return 0, fmt.Errorf("%w, so finish the upgrade first", store.ErrNewer)
+	}
+	if err := BeginCopy(ctx, m.url); err != nil {
+		return 0, err
+	}
+	if err := snapshot.Load(ctx, m.destination()); err != nil {
+		return 0, err
+	}
 	for _, table := range snapshot.Manifest.Tables {
 		rows += table.Rows
 	}
-	fmt.Fprintf(out, "%s: moved %d rows to PostgreSQL; the old database is now %s\n", m.name, rows, file+datadir.MigratedSuffix)
-	return atomicfile.Sync(filepath.Dir(file))
+	return rows, FinishCopy(context.WithoutCancel(ctx), m.url) // an interrupt must not skip the renaming
 }
 
 // takeSnapshot passes the rows through the backup format, whose loader verifies the copy.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -58,7 +59,7 @@ func TestUnfinishedMoveStartsOver(t *testing.T) {
 			file, ctx := datadir.CoreDatabase(dir), t.Context()
 			switch stage {
 			case "before the tables":
-				must.Succeed(t, beginMove(ctx, url))
+				must.Succeed(t, BeginCopy(ctx, url))
 			case "while copying":
 				execute(t, file, "UPDATE rule SET level = 'only SQLite stores this'")
 				if migrate() == nil {
@@ -66,7 +67,7 @@ func TestUnfinishedMoveStartsOver(t *testing.T) {
 				}
 				execute(t, file, "UPDATE rule SET level = 7")
 			case "before the comparison":
-				must.Succeed(t, beginMove(ctx, url))
+				must.Succeed(t, BeginCopy(ctx, url))
 				execute(t, url, "INSERT INTO room VALUES (1)", "INSERT INTO rule VALUES (1, 6)")
 			}
 
@@ -103,5 +104,28 @@ func TestMoveDropsNoOtherTables(t *testing.T) {
 		if err := migrate(); !errors.Is(err, ErrNotEmpty) || strings.Contains(err.Error(), "delete") {
 			t.Fatalf("got %v, want a refusal without advice to delete the only copy", err)
 		}
+	}
+}
+
+func TestRepeatedMoveRemovesTheSnapshot(t *testing.T) {
+	dir, _, migrate := prepareMove(t)
+	must.Succeed(t, os.WriteFile(datadir.OwnerToken(dir), nil, 0o600), migrate())
+	snapshot := filepath.Join(dir, ".sotto-restore-1")
+	must.Succeed(t, os.MkdirAll(filepath.Join(snapshot, "rows"), 0o700), migrate())
+	if _, err := os.Stat(snapshot); err == nil {
+		t.Error("the snapshot of the killed move is still there")
+	}
+}
+
+func TestMoveIsKilledBeforeTheRenaming(t *testing.T) {
+	dir, _, migrate := prepareMove(t)
+	file := datadir.CoreDatabase(dir)
+	must.Succeed(t, migrate(), os.Rename(file+datadir.MigratedSuffix, file), migrate())
+
+	// A file that has changed since is not put aside.
+	must.Succeed(t, os.Rename(file+datadir.MigratedSuffix, file))
+	execute(t, file, "UPDATE rule SET level = 8")
+	if err := migrate(); !errors.Is(err, ErrNotEmpty) {
+		t.Errorf("got %v, want a refusal", err)
 	}
 }

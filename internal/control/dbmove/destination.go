@@ -18,10 +18,14 @@ import (
 // It has the prefix and the column of the tables of versions, which the store neither loads nor compares.
 const unfinishedTable = "schema_" + lossmarker.UnfinishedMove
 
-// checkDestination returns an error if the store cannot use a database, and [ErrNotEmpty] if that has other
-// tables than those of an unfinished move.
-func checkDestination(ctx context.Context, cfg store.Config) error {
-	if err := CheckEmpty(ctx, cfg); err != nil && !errors.Is(err, ErrNotEmpty) {
+// CheckVacant returns an error if the store cannot use a database, and [ErrNotEmpty] if that has other
+// tables than those of an unfinished copy.
+func CheckVacant(ctx context.Context, cfg store.Config) error {
+	db, err := store.Inspect(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	if err := db.Close(); err != nil {
 		return err
 	}
 	return runTransaction(ctx, cfg.Database, func(tx pgx.Tx) error {
@@ -30,8 +34,8 @@ func checkDestination(ctx context.Context, cfg store.Config) error {
 	})
 }
 
-// beginMove marks a database as unfinished, and drops what an earlier attempt has left in it.
-func beginMove(ctx context.Context, url string) error {
+// BeginCopy marks a database as unfinished, and drops what an earlier attempt has left in it.
+func BeginCopy(ctx context.Context, url string) error {
 	return runTransaction(ctx, url, func(tx pgx.Tx) error {
 		tables, err := listPartialCopy(ctx, tx)
 		if err != nil {
@@ -47,9 +51,10 @@ func beginMove(ctx context.Context, url string) error {
 	})
 }
 
-func finishMove(ctx context.Context, url string) error {
+// FinishCopy lets servers start on a database. It may be repeated.
+func FinishCopy(ctx context.Context, url string) error {
 	return runTransaction(ctx, url, func(tx pgx.Tx) error {
-		_, err := tx.Exec(ctx, "DROP TABLE "+unfinishedTable)
+		_, err := tx.Exec(ctx, "DROP TABLE IF EXISTS "+unfinishedTable)
 		return err
 	})
 }

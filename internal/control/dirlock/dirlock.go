@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // Instance describes a running appliance to tools on the same host, which cannot rely on the
@@ -78,7 +80,7 @@ func InheritLock(dir string, file *os.File) (*DirLock, error) {
 func (l *DirLock) Descriptor() int { return int(l.file.Fd()) }
 
 // Lock creates a data directory if necessary and locks it. Two processes that shared one would
-// overwrite each other's keys.
+// overwrite each other's keys. It removes the temporary files of a process that was killed.
 func Lock(dir string) (*DirLock, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
@@ -101,7 +103,20 @@ func Lock(dir string) (*DirLock, error) {
 		}
 		return nil, fmt.Errorf("data directory: lock: %w", err)
 	}
+	removeAbandoned(dir)
 	return &DirLock{dir: dir, file: f}, nil
+}
+
+// removeAbandoned cleans a directory and its direct subdirectories. Deeper ones hold the users' files,
+// and would take too long.
+func removeAbandoned(dir string) {
+	atomicfile.RemoveAbandoned(dir)
+	entries, _ := os.ReadDir(dir) // the caller reports a directory that it cannot use
+	for _, entry := range entries {
+		if entry.IsDir() {
+			atomicfile.RemoveAbandoned(filepath.Join(dir, entry.Name()))
+		}
+	}
 }
 
 // Announce writes node.json.
@@ -110,11 +125,7 @@ func (l *DirLock) Announce(in Instance) error {
 	if err != nil {
 		return fmt.Errorf("data directory: %w", err)
 	}
-	temp := instanceFile(l.dir) + ".new"
-	if err := os.WriteFile(temp, append(text, '\n'), 0o600); err != nil {
-		return fmt.Errorf("data directory: %w", err)
-	}
-	if err := os.Rename(temp, instanceFile(l.dir)); err != nil {
+	if err := atomicfile.Put(instanceFile(l.dir), append(text, '\n'), 0o600); err != nil {
 		return fmt.Errorf("data directory: %w", err)
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/edition"
 	"github.com/sotto-edge/sotto/internal/control/settings"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
@@ -89,13 +90,13 @@ func (f *File) SetURL(u *url.URL) {
 
 // ReadReport validates the text with the environment, as if it were the named file.
 func (f *File) ReadReport(name string) (*config.Report, error) {
-	staged, err := os.CreateTemp("", "sotto-setup-")
+	staged, err := atomicfile.StageFile("")
 	if err != nil {
 		return nil, err
 	}
-	defer os.Remove(staged.Name())
+	defer staged.Discard()
 	_, err = staged.Write(f.Bytes())
-	if err := errors.Join(f.Err, err, staged.Close()); err != nil {
+	if err := errors.Join(f.Err, err); err != nil {
 		return nil, err
 	}
 	report, err := config.Read(staged.Name(), systemd.AddEnvironment(name, os.Environ()))

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // writeBlobs updates the mirror next to a manual backup.
@@ -92,13 +92,13 @@ func (r *restorer) verifyBlobs(ctx context.Context, j *restoreJob) error {
 	if j.target.OpenBlobs == nil {
 		return nil
 	}
-	dir, err := os.MkdirTemp("", ".sotto-verify-")
+	work, err := atomicfile.StageDirectory("")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer work.Discard()
 	target := j.target
-	target.Store.Database, target.ownUser = filepath.Join(dir, "core.db"), false
+	target.Store.Database, target.ownUser = filepath.Join(work.Name(), "core.db"), false
 	from, err := r.cfg.locateMirror(ctx, target)
 	if err := errors.Join(err, j.staged.Load(ctx, target.Store)); err != nil {
 		return err

@@ -68,7 +68,7 @@ func (t Target) loadLine(ctx context.Context) (line lineage.Line, _ error) {
 // beginLine gives the restored installation a line of its own. It comes before the data, so that an
 // interrupted restore leaves no copy that backs up as its parent.
 func (r *restorer) beginLine() error {
-	if r.cfg.Verify || r.cfg.Node != "" {
+	if !r.cfg.replacesData() {
 		return nil
 	}
 	var from time.Time

@@ -10,10 +10,10 @@ import (
 	"log/slog"
 	"maps"
 	"net"
-	"os"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // deletionsName is the file in a mirror that maps the name of each copy whose original is gone to the
@@ -57,14 +57,11 @@ func (m *mirror) put(ctx context.Context, name string, data []byte) error {
 
 // upload goes through a temporary file, which is what a Place uploads from.
 func (m *mirror) upload(ctx context.Context, name string, write func(io.Writer) error) error {
-	file, err := os.CreateTemp(m.spool, ".copy-*")
+	file, err := atomicfile.OpenUnnamed(m.spool)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if err := os.Remove(file.Name()); err != nil {
-		return err
-	}
 	if err := write(file); err != nil {
 		return err
 	}

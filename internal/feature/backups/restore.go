@@ -116,6 +116,13 @@ func Restore(ctx context.Context, c RestoreConfig, targets []Target, out io.Writ
 	if c.SealKey != "" && !slices.ContainsFunc(targets, Target.isKMS) {
 		return errors.New("restore: --seal-key needs a backup of the KMS")
 	}
+	if c.replacesData() {
+		if wasApplied, err := finishAppliedRestore(ctx, targets); err != nil {
+			return err
+		} else if wasApplied {
+			fmt.Fprintln(out, "note: the interrupted restore had put all data in place, and is now finished")
+		}
+	}
 	defer func() {
 		for _, j := range r.jobs {
 			err = errors.Join(err, j.asOwner(j.close))
@@ -137,15 +144,10 @@ func Restore(ctx context.Context, c RestoreConfig, targets []Target, out io.Writ
 	if err := r.beginLine(); err != nil {
 		return err
 	}
-	for i, j := range r.jobs {
-		if err := j.apply(ctx, out); err != nil {
-			if i > 0 && !c.Verify {
-				err = fmt.Errorf("%w; after fixing that, repeat the command with --force and empty PostgreSQL databases", err)
-			}
-			return err
-		}
+	if err := r.applyJobs(ctx); err != nil {
+		return err
 	}
-	err = errors.Join(r.shareLine(ctx), r.restoreFiles(ctx, targets), r.endMembership())
+	err = errors.Join(r.shareLine(ctx), r.restoreFiles(ctx, targets), r.endMembership(), r.finishJobs(ctx))
 	if err == nil && len(r.jobs)+r.recordingLists == 0 {
 		return fmt.Errorf("restore: %s has no keys or recordings of node %s", c.From, c.Node)
 	}

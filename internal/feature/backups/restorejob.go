@@ -135,6 +135,7 @@ func (j *restoreJob) stage(ctx context.Context, identities []age.Identity) (err 
 			if j.lock, err = dirlock.Lock(dir); err != nil {
 				return err
 			}
+			j.cfg.Force = j.cfg.Force || j.cfg.replacesData() && isPresent(j.target.locateRestoreMarker())
 		}
 		if j.staged, j.inventory, err = from.unpack(dir, j.target.kind(), identities); err != nil {
 			return j.addRemedy(err)
@@ -179,7 +180,7 @@ func (j *restoreJob) addRemedy(err error) error {
 func (j *restoreJob) checkVacant(ctx context.Context) error {
 	var files []string
 	if database := j.target.Store.Database; store.Remote(database) {
-		if err := dbmove.CheckEmpty(ctx, j.target.Store); errors.Is(err, dbmove.ErrNotEmpty) {
+		if err := dbmove.CheckVacant(ctx, j.target.Store); errors.Is(err, dbmove.ErrNotEmpty) {
 			return fmt.Errorf("restore: %s: %w\nNo data was restored. To keep a database that was not lost, restore only the lost part: "+
 				"`sotto kms restore`, `sotto identity restore`, `sotto sip restore`, or `sotto restore` with the appliance's file in --from. To empty it, see %s", j.target.kind().Title(), err, recreateManual)
 		} else if err != nil {
@@ -231,7 +232,14 @@ func (j *restoreJob) apply(ctx context.Context, out io.Writer) error {
 		}
 		summary = summarize(j.staged.Manifest)
 	}
-	err := j.asOwner(func() error { return j.staged.Restore(ctx, j.target.Dir, j.target.Store, j.cfg.Force) })
+	err := j.asOwner(func() error {
+		if database := j.target.Store.Database; store.Remote(database) && j.cfg.replacesData() {
+			if err := dbmove.BeginCopy(ctx, database); err != nil {
+				return fmt.Errorf("restore: %s: %w", j.target.kind().Title(), err)
+			}
+		}
+		return j.staged.Restore(ctx, j.target.Dir, j.target.Store, j.cfg.Force)
+	})
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%w; %s", err, forceHint)
 	}

@@ -53,11 +53,12 @@ func checkSealKey(ctx context.Context, staged *backup.Opened, domains []*store.D
 		return err
 	}
 	defer func() { err = errors.Join(err, wrapper.Close()) }()
-	if dir, err = os.MkdirTemp(dir, ".sotto-seal-check-"); err != nil {
+	work, err := atomicfile.StageDirectory(dir)
+	if err != nil {
 		return fmt.Errorf("%w: %w", errNoTemporaryCopy, err)
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	cfg := store.Config{Database: filepath.Join(dir, "kms.db"), Domains: domains}
+	defer func() { err = errors.Join(err, work.Discard()) }()
+	cfg := store.Config{Database: filepath.Join(work.Name(), "kms.db"), Domains: domains}
 	if err := staged.Load(ctx, cfg); err != nil {
 		return fmt.Errorf("%w: %w", errNoTemporaryCopy, err)
 	}

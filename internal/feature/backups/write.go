@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -10,12 +11,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/place"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
@@ -62,12 +65,14 @@ func (n Node) WriteSet(ctx context.Context, secret Secret, dir string, out io.Wr
 		return err
 	}
 	sealed, omitted, err := encryptConfiguration(n.ConfigFile, recipients)
+	var finish func() error
 	if err == nil {
-		err = createEmptyDirectory(dir)
+		finish, err = beginSet(dir, n.ListTargets())
 	}
 	if err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
+	defer func() { err = errors.Join(err, finish()) }()
 	seed, unreadable := readSigningSeed(datadir.ServicesRoot(n.Core.Dir))
 	if unreadable != nil {
 		seed = generateSigningSeed() // for this set only
@@ -101,12 +106,46 @@ func (n Node) WriteSet(ctx context.Context, secret Secret, dir string, out io.Wr
 	return err
 }
 
-func createEmptyDirectory(dir string) error {
+// unfinishedSetFile is in the directory of a manual set until its command ends.
+const unfinishedSetFile = "backup-unfinished"
+
+// beginSet claims a directory that is new or empty, or removes the set that a killed command has begun in it.
+func beginSet(dir string, targets []Target) (finish func() error, _ error) {
+	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return nil, err
+	}
+	name := filepath.Join(dir, unfinishedSetFile)
+	marker, err := os.OpenFile(name, os.O_RDWR|syscall.O_NOFOLLOW, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		if err := checkEmptyDirectory(dir); err != nil {
+			return nil, err
+		}
+		marker, err = os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if errors.Is(syscall.Flock(int(marker.Fd()), syscall.LOCK_EX|syscall.LOCK_NB), syscall.EWOULDBLOCK) || !isPresent(name) {
+		return nil, errors.Join(fmt.Errorf("another command is writing a set into %s", dir), marker.Close())
+	}
+	err = os.RemoveAll(filepath.Join(dir, mirrorName))
+	for _, t := range targets {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, t.Name+".age")), os.RemoveAll(filepath.Join(dir, t.Name)))
+	}
+	if err != nil {
+		return nil, errors.Join(err, marker.Close())
+	}
+	return func() error { return errors.Join(os.Remove(name), marker.Close(), atomicfile.Sync(dir)) }, nil
+}
+
+func isPresent(file string) bool {
+	_, err := os.Lstat(file)
+	return err == nil
+}
+
+func checkEmptyDirectory(dir string) error {
 	if entries, _ := os.ReadDir(dir); slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
 		return fmt.Errorf("%s is not empty", dir)
-	}
-	if err := os.Mkdir(dir, 0o700); !errors.Is(err, fs.ErrExist) {
-		return err
 	}
 	return nil
 }
@@ -129,11 +168,11 @@ func (c WriteConfig) writePart(ctx context.Context, target Target, recipients []
 	if err := target.kind().CheckDirectory(target.Dir, "backup"); err != nil && target.recordings == "" {
 		return fmt.Errorf("backup: %w", err)
 	}
-	part, err := os.CreateTemp(filepath.Dir(c.Output), ".backup-*") // mode 0600
+	part, err := atomicfile.StageFile(filepath.Dir(c.Output))
 	if err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
-	defer os.Remove(part.Name())
+	defer part.Discard()
 	var m backup.Manifest
 	err = target.asOwner(func() (err error) {
 		source := target.source(c.Version)
@@ -148,13 +187,13 @@ func (c WriteConfig) writePart(ctx context.Context, target Target, recipients []
 		}
 		return err
 	})
-	if err == nil {
-		err = part.Sync()
-	}
-	if err := errors.Join(err, part.Close()); err != nil {
+	if err != nil {
 		return err
 	}
-	if err := os.Link(part.Name(), c.Output); errors.Is(err, os.ErrExist) { // unlike a rename, a link never overwrites
+	// The blobs come first, so that the command can be repeated as long as any are missing.
+	var blobReport bytes.Buffer
+	blobErr := writeBlobs(ctx, target, c.Output, &blobReport)
+	if err := part.Create(c.Output); errors.Is(err, os.ErrExist) {
 		return fmt.Errorf("backup: %s: %w; move it away, or choose another --output", c.Output, errors.Unwrap(err))
 	} else if err != nil {
 		return fmt.Errorf("backup: %w", err)
@@ -163,7 +202,8 @@ func (c WriteConfig) writePart(ctx context.Context, target Target, recipients []
 	if target.Markers != nil && target.Markers.IsLost() {
 		fmt.Fprintf(out, "warning: the database was lost, so %s holds only its replacement; keep the earlier backups\n", c.Output)
 	}
-	return writeBlobs(ctx, target, c.Output, out)
+	fmt.Fprint(out, &blobReport)
+	return blobErr
 }
 
 func summarize(m backup.Manifest) string {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/recording/compose"
 	"github.com/sotto-edge/sotto/internal/feature/recording/library"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/sfu/record"
 )
 
@@ -45,12 +46,12 @@ func ExportVideo(ctx context.Context, keys KeySource, src string, x compose.Expo
 		if encrypted = true; keys == nil {
 			continue
 		}
-		plaintext, err := os.MkdirTemp(filepath.Dir(x.Output), ".sotto-export-")
+		plaintext, err := atomicfile.StageDirectory(filepath.Dir(x.Output))
 		if err != nil {
 			return 0, err
 		}
-		defer os.RemoveAll(plaintext)
-		x.Parts[i] = filepath.Join(plaintext, "tracks")
+		defer plaintext.Discard()
+		x.Parts[i] = filepath.Join(plaintext.Name(), "tracks")
 		m, err := Export(ctx, keys, dir, x.Parts[i])
 		if err != nil {
 			return 0, err

@@ -1,7 +1,8 @@
 // Package atomicfile writes files atomically and durably, so that they are complete after a power
 // loss, and safely reads files from directories that another user can write to.
 //
-// Start with [Put] and [Read].
+// Start with [Put] and [Read]. Every other temporary file or directory is a [Staging], so that the next
+// process removes what a killed one has left.
 package atomicfile
 
 import (
@@ -42,19 +43,25 @@ func Read(path string, most int64) ([]byte, error) {
 
 // Put writes a file whole or not at all, in place of one that may be there. The mode is what it says, whatever the process masks.
 func Put(path string, text []byte, mode fs.FileMode) error {
-	aside, err := os.CreateTemp(filepath.Dir(path), ".new-*") // mode 0600
+	return write(path, text, mode, (*Staging).Replace)
+}
+
+// Create is [Put] that fails with [fs.ErrExist] if the file exists.
+func Create(path string, text []byte, mode fs.FileMode) error {
+	return write(path, text, mode, (*Staging).Create)
+}
+
+func write(path string, text []byte, mode fs.FileMode, publish func(*Staging, string) error) (err error) {
+	staged, err := StageFile(filepath.Dir(path))
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.Remove(aside.Name()) }() // gone after the rename
-	_, err = aside.Write(text)
-	if err := errors.Join(err, aside.Chmod(mode), aside.Sync(), aside.Close()); err != nil {
+	defer func() { err = errors.Join(err, staged.Discard()) }()
+	_, err = staged.Write(text)
+	if err := errors.Join(err, staged.Chmod(mode)); err != nil {
 		return err
 	}
-	if err := os.Rename(aside.Name(), path); err != nil {
-		return err
-	}
-	return Sync(filepath.Dir(path))
+	return publish(staged, path)
 }
 
 // Folder makes a folder for its owner alone, and those above it, unless it is there.

@@ -41,6 +41,17 @@ func (m Marker) locate(postgres bool) string {
 	return filepath.Join(m.Dir, "database-created")
 }
 
+// LocateRestore returns the file that is in the directory while a restore is unfinished.
+func (m Marker) LocateRestore() string { return filepath.Join(m.Dir, "restore-unfinished") }
+
+// checkRestoreFinished does not return [ErrLost], after which the appliance would start with a new database.
+func (m Marker) checkRestoreFinished() error {
+	if !fileExists(m.LocateRestore()) {
+		return nil
+	}
+	return fmt.Errorf("a restore has not finished: repeat the restore; to use the data as it is, delete %s", m.LocateRestore())
+}
+
 func (m Marker) usesPostgres() bool { return store.Remote(m.Store.Database) }
 
 func (m Marker) exists() bool { return fileExists(m.locate(m.usesPostgres())) }
@@ -111,8 +122,11 @@ func (m Marker) IsFileLost() bool {
 
 // Check returns an error that wraps [ErrLost] if a marked database is missing, has no tables, or was created
 // again by another node, or if the move from SQLite has not begun or not finished. It creates nothing, so
-// that a restore finds the database empty.
+// that a restore finds the database empty. An unfinished restore is another error.
 func (m Marker) Check(ctx context.Context) error {
+	if err := m.checkRestoreFinished(); err != nil {
+		return err
+	}
 	if m.usesPostgres() && !m.exists() {
 		if _, _, err := m.inspectPostgres(ctx); err != nil {
 			return err
@@ -134,7 +148,9 @@ func (m Marker) Check(ctx context.Context) error {
 
 // Probe is [Marker.Check] for another process than the database's. It opens no SQLite file.
 func (m Marker) Probe(ctx context.Context) error {
-	switch {
+	switch err := m.checkRestoreFinished(); {
+	case err != nil:
+		return err
 	case m.IsFileLost():
 		return m.newLostFileError()
 	case m.usesPostgres() && m.exists():

@@ -21,7 +21,7 @@ import (
 const CheckInterval = 15 * time.Second
 
 // UnfinishedMove is a domain without migrations. Its table of versions is in a PostgreSQL database from the
-// start of a move from SQLite until the copy is verified, and no process starts on the database meanwhile.
+// start of a move from SQLite or of a restore until its end, and no process starts on the database meanwhile.
 const UnfinishedMove = "unfinished_move"
 
 const (
@@ -67,8 +67,8 @@ func (m Marker) inspectPostgres(ctx context.Context) (current origin, empty bool
 	if domains, err := db.PostgresDomains(ctx); err != nil {
 		return current, false, err
 	} else if slices.Contains(domains, UnfinishedMove) {
-		return current, false, fmt.Errorf("%w: the move to PostgreSQL has not finished: run `sotto migrate` again on the node that began it, "+
-			"or name another database", ErrLost)
+		return current, false, fmt.Errorf("%w: a move to PostgreSQL or a restore has not finished: on the node that began it, "+
+			"run `sotto migrate` again or repeat the restore, or name another database", ErrLost)
 	}
 	current.URL = m.hashURL()
 	if empty, err = db.IsEmpty(ctx); err != nil || empty {

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 )
 
 // Check fails if a path is at or under a mount point of /etc/fstab that is not mounted, or does not respond.
@@ -74,12 +76,11 @@ func resolveLinks(path string) string {
 // CanChown reports whether this process can create a file in a directory and give it to a user. NFS with
 // root_squash refuses that, and SMB ignores it.
 func CanChown(dir string, uid int) bool {
-	probe, err := os.CreateTemp(dir, ".sotto-probe-")
+	probe, err := atomicfile.StageFile(dir)
 	if err != nil {
 		return false
 	}
-	defer os.Remove(probe.Name())
-	defer probe.Close()
+	defer probe.Discard()
 	if probe.Chown(uid, -1) != nil {
 		return false
 	}

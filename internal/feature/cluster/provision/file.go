@@ -159,20 +159,17 @@ func (f file) write() error {
 	if err != nil {
 		return err
 	}
-	temp, err := os.CreateTemp(filepath.Dir(f.Path), ".new-*")
+	temp, err := atomicfile.StageFile(filepath.Dir(f.Path))
 	if err != nil {
 		return err
 	}
-	defer os.Remove(temp.Name()) // unless it was renamed
+	defer temp.Discard()
 	_, err = temp.Write(content)
 	f.Mode &^= 0o111
-	if err := errors.Join(err, f.applyTo(temp), temp.Sync(), temp.Close()); err != nil {
+	if err := errors.Join(err, f.applyTo(temp.File)); err != nil {
 		return err
 	}
-	if err := os.Rename(temp.Name(), f.Path); err != nil {
-		return err
-	}
-	return atomicfile.Sync(filepath.Dir(f.Path))
+	return temp.Replace(f.Path)
 }
 
 // createParent creates a missing directory, which is private unless Parents has it.
