@@ -20,7 +20,7 @@ var featureAreas = []area{
 	{[]string{"messaging"}, []string{"messaging", "services", "integration", "access", "client", "console", "benchtest", "drill", "chaos", "cluster.*"}},
 	{[]string{"identity"}, []string{"identity", "access", "integration", "keys", "console", "operations", "chaos", "messaging.*", "workday.*"}},
 	{[]string{"recording"}, []string{"media", "encoders", "e2ee", "captionertest", "clustertest", "drill", "cluster.*", "workday.*", "call*", "captions*", "transcripts.*"}},
-	{[]string{"backups", "setup"}, []string{"appliance", "operations", "drill", "console"}},
+	{[]string{"backups", "setup"}, []string{"appliance", "operations", "drill", "console", "killtest"}},
 	{[]string{"localclient"}, []string{"egresstest", "installtest", "localclient.*"}},
 }
 

@@ -80,6 +80,8 @@ func planCI(t *tree) plan {
 			testPackage("internal/tests/messagingtest", "TestAdminAPI", "TestConverterSandbox"),
 			testPackage("internal/tests/accesstest", "TestOfflineClientDoesNotUndoItsEnd", "TestPatientRemovedAfterLeavingIsANewcomer"),
 			testPackage("internal/tests/editiontest", "TestFormingAClusterKeepsRoomRules"),
+			// Each program after a kill.
+			testPackage("internal/tests/killtest", "TestTracerKillsAtExactlyItsPoint", "TestFirstStart", "TestFirstWrite", "TestBackup", "TestRestore"),
 		},
 		{
 			testBrowserFile("web/e2e/meeting.test.mjs", alone),
