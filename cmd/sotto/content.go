@@ -63,7 +63,7 @@ func (c contentServe) Run(env environment) error {
 	}
 	process := service.Config{Dir: c.Dir, ReadySocket: filepath.Join(c.Dir, datadir.ContentOpsSocket), Stderr: env.Err}
 	return service.Run(context.Background(), process, func(_ context.Context, p *service.Process) error {
-		cfg.Log = p.Log
+		cfg.Log, cfg.Dependencies = p.Log, p.Dependencies
 		status, err := content.Start(p.Group, cfg)
 		if err != nil {
 			return err

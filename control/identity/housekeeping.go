@@ -71,7 +71,7 @@ func (h *housekeeping) runOnce(ctx context.Context) error {
 		return switches.UpdateAllAssignments(tx)
 	})
 	_, forgetErr := h.store.Forget(ctx, now.Add(-idempotencyKeyRetention))
-	return errors.Join(err, forgetErr, h.users.DisableInactive(ctx, now), provisioning.WarnOfEndedTokens(ctx, h.core), h.pruneAudit(ctx, now))
+	return errors.Join(err, forgetErr, h.users.DisableInactive(ctx, now), h.pruneAudit(ctx, now))
 }
 
 // pruneAudit runs hourly, because it reads the held records again each time.

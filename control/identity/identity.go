@@ -68,6 +68,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -113,6 +114,9 @@ type Config struct {
 	Now func() time.Time
 	// Log receives internal errors and the results of background work. [discards]
 	Log *slog.Logger
+
+	// Internal is for Sotto's own programs, and may change in any release. Leave it zero.
+	Internal struct{ Dependencies *dependency.Set }
 }
 
 // Peers connects the directory to the identity services of other installations. An error that is a
@@ -188,6 +192,7 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 	codes := accounts.NewCodes(c, cfg.Seed)
 	directories := provisioning.New(provisioning.Config{
 		Core: c, Secrets: wrapper, Sessions: sessions, Wipes: wipes, Codes: codes, Tasks: tasks, Shared: cfg.Shared,
+		Dependencies: cfg.Internal.Dependencies,
 	})
 	passwords := accounts.NewPasswords(c, lockouts, sessions, codes, directories, cfg.Password)
 	users := accounts.NewUsers(c, sessions, wipes, provisioning.Records{})
@@ -228,8 +233,10 @@ func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 	s.provisioning.Register(api, mux)
 	providers.Register(api, mux, providers.Config{
 		Core: c, Secrets: wrapper, Flows: flows, Sessions: sessions, Finisher: finisher, Directories: provisioning.Records{},
+		Dependencies: cfg.Internal.Dependencies,
 	})
 	registerCounters(api, c.Counters)
+	registerDependencies(api, cfg.Internal.Dependencies)
 	s.handler = completeRoutes(mux, c)
 	return s
 }

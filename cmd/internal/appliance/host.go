@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/control/health"
+	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/feature/operations/reconfigure"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
@@ -58,7 +59,9 @@ func newHost(ctx context.Context, opts Options, log *slog.Logger, logs *obs.LogC
 		return h.Exclusive.Wait()
 	})
 	h.Health, h.Dependencies = health.NewMonitor(log), dependency.OpenSet(opts.DataDir)
-	h.Health.WatchDependencies(h.Dependencies, h.Metrics)
+	if !trial.IsCopy(opts.DataDir) { // which reaches no other server
+		h.Health.WatchDependencies(h.Dependencies, h.Metrics)
+	}
 	h.Exclusive.Go("dependencies", h.Dependencies.Run)
 	return h
 }

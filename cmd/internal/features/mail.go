@@ -20,6 +20,8 @@ func openMailAndBranding(h *appliance.Host, identity *identitylink.Link, databas
 		Settings: h.Settings, DataDir: h.DataDir, Node: string(member.GetNodeName(cluster, h.Settings.Cluster)), Send: identity.Send, Database: database,
 		ListFindings: func() []health.Fault { return slices.Concat(h.Health.Faults(), h.Health.Advice()) }, Log: h.Log, Metrics: h.Metrics,
 	})
+	h.Dependencies.AddSource(identity.FetchDependencies)
+	h.Dependencies.AddSource(link.ListDependencies)
 	identity.Accounts.Mailer = link
 	h.Add(link.Parts)
 }

@@ -128,11 +128,13 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	}
 	restoreGC := idlememory.CollectEagerly() // the API's schemas are most of the live heap
 	sso.WidenLibraryLimits()
-	svc, err := identity.Open(ctx, identity.Config{
+	cfg := identity.Config{
 		OAuthIssuer: c.URL, ApplianceURL: c.ApplianceURL, PublicConsole: c.PublicConsole, Mail: config.Mail(c.Mail), MailLinkURL: c.MailLinkURL, TrustRoot: trustRoot,
 		Name: c.Domain, Store: database, Shared: store.Remote(marker.Store.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log,
 		AuditRetention: time.Duration(c.AuditKeepDays) * 24 * time.Hour,
-	})
+	}
+	cfg.Internal.Dependencies = p.Dependencies
+	svc, err := identity.Open(ctx, cfg)
 	restoreGC()
 	if err != nil {
 		return err

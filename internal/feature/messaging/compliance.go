@@ -39,6 +39,7 @@ func registerCompliance(m *Messaging, editor spaces.Spaces, journal *compliance.
 	alerts := &compliance.Alerts{Database: m.cfg.Database, Spaces: editor, Announce: m.announceDLPAlert}
 	compliance.RegisterScan(link, m.cfg.Database)
 	journal.Register(link)
+	m.cfg.Dependencies.AddSource(newContentSource(m.content, journal, m.cfg.Settings.KMS.Domain))
 	alerts.Register(link)
 	m.files.RegisterLink(link, editor)
 	m.files.RegisterPreviews(m.server)

@@ -14,7 +14,7 @@
 //	peer.Remove()    // once it is no longer configured, or another node does the job
 //
 // If the state is in a database that all nodes share, use [Set.AddSource] and [Service.Describe]
-// instead. Every node then reports the same, whichever does the job.
+// instead. Every node then reports the same, whichever does the job. A [Group] follows a changing list.
 //
 // Track only what an operator or administrator has configured, and record only failures of the service
 // itself. A user's own webhook, or a wrong password of a user, is not the operator's fault.
@@ -24,7 +24,7 @@
 //   - A failure outlasts a restart of the process, if the service is tracked again.
 //   - Nothing stays failing for lack of traffic: a service is probed, or its failure lapses.
 //   - Errors are reported without credentials, and URLs only with their scheme and host.
-//   - A nil Set and a nil Tracker do nothing, and all methods are safe for concurrent use.
+//   - A nil Set reports nothing, a nil Tracker does nothing, and all methods are safe for concurrent use.
 package dependency
 
 import (
@@ -42,6 +42,8 @@ import (
 const (
 	// DefaultGrace is longer than the restart of most servers.
 	DefaultGrace = 30 * time.Second
+	// NoGrace is the Grace of a service whose caller has already retried.
+	NoGrace = time.Nanosecond
 	// Warning is the Finding of a service without which every feature still works.
 	Warning = "dependency_warning"
 	// lapse is how long the last failure of a service without a Probe counts.
@@ -127,7 +129,7 @@ func (t *Tracker) Record(err error) {
 
 // Remove stops the tracking, and so ends any finding. Later calls of Record have no effect.
 func (t *Tracker) Remove() {
-	if t == nil {
+	if t == nil || t.set == nil {
 		return
 	}
 	t.set.mu.Lock()
@@ -161,7 +163,7 @@ func (t *Tracker) claimProbe(now time.Time) bool {
 	defer t.mu.Unlock()
 	interval := t.service.ProbeInterval
 	if t.outcomes.Error != "" {
-		interval = retryInterval
+		interval = min(max(now.Sub(t.outcomes.FailingSince)/10, minRetryInterval), maxRetryInterval)
 	}
 	if t.service.Probe == nil || t.probing || !t.lastProbeAt.IsZero() && (interval == 0 || now.Sub(t.lastProbeAt) < interval) {
 		return false

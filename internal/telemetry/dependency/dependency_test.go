@@ -75,7 +75,7 @@ func TestProbeFindsAndEndsFailure(t *testing.T) {
 		time.Sleep(2 * lapse)
 		expectFailing(t, s, "no answer", "bucket")
 		works.Store(true)
-		time.Sleep(time.Minute)
+		time.Sleep(2 * maxRetryInterval)
 		expectFailing(t, s, "repaired", "")
 		before := probes.Load()
 		if time.Sleep(lapse); probes.Load() != before {

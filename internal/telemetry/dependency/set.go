@@ -17,9 +17,10 @@ import (
 
 const (
 	tickInterval  = 5 * time.Second
-	retryInterval = 10 * time.Second // between the probes of a service whose last attempt failed
 	probeTimeout  = 20 * time.Second
 	sourceTimeout = 4 * time.Second
+	// The probes of a service whose last attempt failed become rarer as the failure lasts.
+	minRetryInterval, maxRetryInterval = 10 * time.Second, time.Minute
 	// carryOver is how long a failure from before a restart waits for its Track, and how long the last
 	// answer of a Source stands.
 	carryOver = 5 * time.Minute
@@ -61,7 +62,7 @@ func OpenSet(dir string) *Set {
 // Track begins to track a service. It replaces a Tracker of the same name, and takes over its outcomes.
 func (s *Set) Track(service Service) *Tracker {
 	if s == nil {
-		return nil
+		return &Tracker{service: service}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -94,21 +95,28 @@ func (s *Set) List(ctx context.Context) (statuses []Status) {
 	s.refreshSources(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, t := range s.trackers {
-		statuses = append(statuses, t.ReadStatus())
-	}
 	for _, src := range s.sources {
 		if time.Since(src.fetchedAt) < carryOver {
 			statuses = append(statuses, src.statuses...)
 		}
 	}
+	for _, t := range s.trackers {
+		statuses = append(statuses, t.ReadStatus())
+	}
 	byName := map[string]Status{}
 	for _, status := range statuses {
-		if other, found := byName[status.Name]; !found || status.Failing && !other.Failing {
+		if other, found := byName[status.Name]; !found || other.isSupersededBy(status) {
 			byName[status.Name] = status
 		}
 	}
 	return slices.SortedFunc(maps.Values(byName), func(a, b Status) int { return strings.Compare(a.Name, b.Name) })
+}
+
+func (s Status) isSupersededBy(other Status) bool {
+	if s.Failing || other.Failing {
+		return !s.Failing
+	}
+	return other.LastSuccess.After(s.LastSuccess)
 }
 
 func (s *Set) refreshSources(ctx context.Context) {

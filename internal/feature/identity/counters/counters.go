@@ -5,10 +5,20 @@ package counters
 import (
 	"maps"
 	"sync"
+
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
 // Path is the operation that returns the counters.
 const Path = "/v1/counters"
+
+// DependenciesPath is the operation that returns Dependencies.
+const DependenciesPath = "/v1/dependencies"
+
+// Dependencies has the outside services of an instance.
+type Dependencies struct {
+	Dependencies []dependency.Status `json:"dependencies,omitempty"`
+}
 
 // IdentityCounters are the counts since the start of an instance. Each map has a fixed set of keys.
 type IdentityCounters struct {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/identity/counters"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
@@ -23,4 +24,12 @@ func (l *Link) ExposeCounters(metrics *obs.Metrics) {
 		}
 		return last.Read(), nil
 	})
+}
+
+// FetchDependencies is the dependency.Source of this node's identity service.
+func (l *Link) FetchDependencies(ctx context.Context) ([]dependency.Status, error) {
+	var list counters.Dependencies
+	identity := rpc.Client{Send: l.Feed.Do, Timeout: 5 * time.Second, MaxResponseBytes: 4 << 20}
+	err := identity.Call(ctx, http.MethodGet, "http://identity"+counters.DependenciesPath, nil, &list)
+	return list.Dependencies, err
 }

@@ -67,6 +67,15 @@ func (p *Pool) tryServers(ctx context.Context, settings wire.LDAPSettings, attem
 	return all
 }
 
+// Ping reports whether a server accepts the connection and the bind. Its error is an *Error.
+func (p *Pool) Ping(ctx context.Context, settings wire.LDAPSettings) error {
+	return p.tryServers(ctx, settings, func(server string, _ bool) *Error {
+		ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+		defer cancel()
+		return (&reader{settings: settings}).useServer(ctx, server, attemptTimeout, func(*ldap.Conn) *Error { return nil })
+	})
+}
+
 // Read returns the content of the directory. After a failure it starts over on the next server, because
 // paging cookies are valid only on their connection. Its error is an *Error.
 func (p *Pool) Read(ctx context.Context, settings wire.LDAPSettings) (snapshot Snapshot, err error) {

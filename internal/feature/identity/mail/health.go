@@ -78,6 +78,9 @@ func (s *alertMailer) readReport(tx *store.Tx) (out alerts.MailReport, err error
 	if settings == nil {
 		return out, nil
 	}
+	if status.lastSent != 0 {
+		out.LastSent = store.Time(status.lastSent)
+	}
 	if _, err := q.settings.loadFiles(settings.Server); err != nil {
 		out.Failure = describeFailure(err)
 	} else if s.core.Now().Sub(store.Time(status.failingSince)) >= failureDelay {

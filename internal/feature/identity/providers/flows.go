@@ -192,6 +192,7 @@ func (f *roundTrips) begin(ctx context.Context, p providerRow, stored flow.Flow,
 	if out.URL, err = connector.AuthorizationURL(ctx, state.Request); err != nil {
 		finding := &sso.Error{Reason: sso.Unavailable, Detail: err.Error()}
 		errors.As(err, &finding)
+		f.providers.recordOutcome(p, finding)
 		return out, f.reportFailure(ctx, p.id, refuseWithDetail(e, core.Cause(finding.Reason), finding, errProviderUnavailable()))
 	}
 	return out, f.core.ReportError(ctx, f.core.Update(ctx, func(tx *store.Tx) error {
@@ -304,6 +305,7 @@ func (f *roundTrips) finish(ctx context.Context, in wire.SSOResponse) (out wire.
 		return out, f.core.ReportError(ctx, err)
 	}
 	user, invalid := connector.Verify(ctx, a.Request, a.response)
+	f.providers.recordOutcome(a.provider, invalid)
 	if invalid != nil && a.Purpose != ssoTest {
 		return out, f.reportFailure(ctx, a.Provider, refuseResponse(a.entry, invalid))
 	}

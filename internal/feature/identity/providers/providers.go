@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/secrets"
 	"github.com/sotto-edge/sotto/internal/feature/identity/signin"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
 // Directories finds the accounts that directories have provisioned.
@@ -30,7 +31,7 @@ type Directories interface {
 	IsManaged(tx *store.Tx, account string) (bool, error)
 }
 
-// Config holds the dependencies of single sign-on. All fields are required.
+// Config holds the dependencies of single sign-on. All fields but Dependencies are required.
 type Config struct {
 	Core        *core.Core
 	Secrets     secrets.Wrapper
@@ -38,11 +39,15 @@ type Config struct {
 	Sessions    *devices.Sessions
 	Finisher    *signin.Finisher
 	Directories Directories
+
+	Dependencies *dependency.Set
 }
 
 // Register adds the operations of single sign-on to the API, and the SAML assertion consumer service to mux.
 func Register(api huma.API, mux *http.ServeMux, cfg Config) {
 	admin := &registry{core: cfg.Core, secrets: cfg.Secrets, connectors: &connectorCache{core: cfg.Core, secrets: cfg.Secrets}}
+	admin.tracked = cfg.Dependencies.NewGroup()
+	cfg.Dependencies.AddSource(admin.trackProviders)
 	admin.register(api)
 	browser := &roundTrips{
 		core: cfg.Core, secrets: cfg.Secrets, flows: cfg.Flows, sessions: cfg.Sessions, finisher: cfg.Finisher, providers: admin, directories: cfg.Directories,

@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/sso"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
 const maxProviders = 16 // of an organisation
@@ -34,6 +35,7 @@ type registry struct {
 	core       *core.Core
 	secrets    secrets.Wrapper
 	connectors *connectorCache
+	tracked    *dependency.Group // by providerRow.formatRevision
 }
 
 type (

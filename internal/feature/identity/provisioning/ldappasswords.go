@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strings"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
@@ -48,6 +49,9 @@ func (s *Service) CheckPassword(ctx context.Context, account, typed string, e co
 		return accounts.Verdict{}, err
 	}
 	outcome, err := s.authenticate(ctx, source, typed)
+	if ctx.Err() == nil && typed != "" && !strings.ContainsRune(typed, 0) { // those are refused without a request
+		s.passwordServers.Find(source.directory.formatRevision()).Record(err)
+	}
 	c.Counters.Update(func(all *counters.IdentityCounters) { all.DirectoryPasswords[string(outcome)]++ })
 	cause := core.Cause("directory " + source.directory.Name + ": " + outcome.Describe())
 	switch {

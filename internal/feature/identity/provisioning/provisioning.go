@@ -20,9 +20,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/secrets"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
-// Config holds the dependencies of a Service. All fields but Shared are required.
+// Config holds the dependencies of a Service. All fields but Shared and Dependencies are required.
 type Config struct {
 	Core     *core.Core
 	Secrets  secrets.Wrapper
@@ -33,6 +34,8 @@ type Config struct {
 	Tasks *run.Group
 	// Shared says that other instances use the database, so that their changes are polled.
 	Shared bool
+	// Dependencies tracks the directories. It may be nil.
+	Dependencies *dependency.Set
 }
 
 // Service provisions accounts and groups from SCIM, LDAP and CSV.
@@ -41,18 +44,24 @@ type Service struct {
 	imports     *userImports
 	sync        *ldapSync
 	scim        scimServer
+
+	passwordServers *dependency.Group // by directoryRow.formatRevision
 }
 
 // New returns a Service. LDAP directories are synchronized while RunScheduler runs.
 func New(cfg Config) *Service {
 	shared := &provisioners{core: cfg.Core, sessions: cfg.Sessions, wipes: cfg.Wipes, codes: cfg.Codes}
 	ldap := &ldapSync{core: cfg.Core, secrets: cfg.Secrets, provisioners: shared, tasks: cfg.Tasks, shared: cfg.Shared}
-	return &Service{
+	s := &Service{
 		connections: &connections{core: cfg.Core, secrets: cfg.Secrets, sync: ldap},
 		imports:     &userImports{core: cfg.Core, codes: cfg.Codes, provisioners: shared},
 		sync:        ldap,
 		scim:        scimServer{core: cfg.Core, secrets: cfg.Secrets, provisioners: shared, scans: newScanLimiter()},
+
+		passwordServers: cfg.Dependencies.NewGroup(),
 	}
+	cfg.Dependencies.AddSource(s.listDependencies)
+	return s
 }
 
 // Register adds the operations to the API, and SCIM to mux.
@@ -71,22 +80,6 @@ func (s *Service) ServeUnprotectedSCIM(w http.ResponseWriter, r *http.Request) {
 
 // RunScheduler starts the LDAP synchronizations that are due, until the context ends.
 func (s *Service) RunScheduler(ctx context.Context) error { return s.sync.schedule(ctx) }
-
-var listEndedTokens = core.Domain.Query(`SELECT ` + directoryColumns + ` FROM id_directory WHERE ended <> ''`)
-
-// WarnOfEndedTokens logs each directory whose SCIM token has ended, unless it is paused. Such a
-// directory no longer disables leavers.
-func WarnOfEndedTokens(ctx context.Context, c *core.Core) error {
-	return c.View(ctx, func(tx *store.Tx) error {
-		stopped, err := store.All(tx, listEndedTokens, nil, scanDirectory)
-		for _, d := range stopped {
-			if !d.Paused {
-				c.Log.Warn("SCIM provisioning stopped: replace the directory's token", "directory", d.id, "name", d.Name, "cause", string(d.tokenEnded))
-			}
-		}
-		return err
-	})
-}
 
 // DeleteExpired deletes the CSV uploads that have expired.
 func DeleteExpired(tx *store.Tx, now time.Time) error {

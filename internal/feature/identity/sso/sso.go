@@ -32,6 +32,11 @@ type Connector interface {
 	Verify(ctx context.Context, r Request, response url.Values) (User, error)
 	// Diagnose checks what can be checked without a user, with one request for each return URL.
 	Diagnose(ctx context.Context, requests []Request) []wire.ProviderCheck
+	// Probe returns why nobody can sign in, as far as that shows without a user. With a request, it also
+	// tests the client's credentials.
+	Probe(ctx context.Context, r *Request) error
+	// FindWarning returns what will prevent sign-in later, such as a certificate that expires.
+	FindWarning(ctx context.Context) error
 }
 
 // Rules are the settings that both protocols have.

@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms/door"
 )
 
@@ -35,6 +36,7 @@ type Config struct {
 	Transport        http.RoundTripper
 	Services         []Definition
 	Log              *slog.Logger
+	Dependencies     *dependency.Set
 }
 
 // host connects the services to the appliance.
@@ -50,12 +52,15 @@ type host struct {
 func Start(group *run.Group, cfg Config) (status http.Handler, _ error) {
 	h := &host{cfg: cfg, requests: contentlink.Router{Log: cfg.Log}}
 	for _, d := range cfg.Services {
-		env := Env{Domain: cfg.Domain, Dir: cfg.Dir, Core: h, Log: cfg.Log.With("service", d.Name)}
+		env := Env{Domain: cfg.Domain, Dir: cfg.Dir, Core: h, Log: cfg.Log.With("service", d.Name), Dependencies: cfg.Dependencies}
 		h.runners = append(h.runners, &serviceRunner{Definition: d, cfg: cfg, env: env, state: stateStarting})
 	}
 	contentlink.ListServices.Handle(&h.requests, h.listServices)
 	contentlink.ListTasks.Handle(&h.requests, h.listTasks)
 	contentlink.ListFailures.Handle(&h.requests, h.listFailures)
+	contentlink.ListDependencies.Handle(&h.requests, func(ctx context.Context, _ struct{}) ([]dependency.Status, error) {
+		return cfg.Dependencies.List(ctx), nil
+	})
 	contentlink.Forward.Handle(&h.requests, h.forward)
 	for path, socket := range contentlink.ListSockets(cfg.Dir) {
 		if cfg.ServerURL != "" {
@@ -177,8 +182,9 @@ func (h *host) forward(ctx context.Context, request contentlink.ForwardedRequest
 
 // serveStatus lists the states of the services. The process is ready if it is connected and every
 // service is running or is not meant to.
-func (h *host) serveStatus(w http.ResponseWriter, _ *http.Request) {
+func (h *host) serveStatus(w http.ResponseWriter, request *http.Request) {
 	var lines strings.Builder
+	servers := h.cfg.Dependencies.List(request.Context())
 	ready := h.core.Load() != nil
 	if !ready {
 		fmt.Fprintln(&lines, errDisconnected)
@@ -190,6 +196,8 @@ func (h *host) serveStatus(w http.ResponseWriter, _ *http.Request) {
 			state += ", but it has no provider"
 		} else if err := r.findFailure(); err != nil && state == stateRunning {
 			state += ", but failing: " + err.Error()
+		} else if i := slices.IndexFunc(servers, func(s dependency.Status) bool { return s.Failing && s.Name == r.Name }); i >= 0 {
+			state += ", but failing: " + servers[i].Error
 		}
 		fmt.Fprintf(&lines, "%s: %s\n", r.Name, state)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 
@@ -47,6 +48,8 @@ type Env struct {
 	Log  *slog.Logger // never give it plaintext: the appliance relays the log of its child
 	// Settings are the approved values of Definition.Settings.
 	Settings servicesettings.Values
+	// Dependencies tracks the servers that the service uses. The appliance reads their errors.
+	Dependencies *dependency.Set
 }
 
 // Service is a running plaintext service. All fields are optional.
@@ -64,7 +67,7 @@ type Service struct {
 	Run func(context.Context) error
 	// Maintain is like Run, but runs in only one process: that whose Consume, if any, receives the changes.
 	Maintain func(context.Context) error
-	// Check returns the present failure for health checks, without blocking. The appliance reads it.
+	// Check returns what is wrong with the settings, without blocking. The appliance reads it.
 	Check func() error
 }
 

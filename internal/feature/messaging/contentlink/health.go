@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/kms/approvals"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 
@@ -20,6 +21,44 @@ const listNodeTasks Procedure[struct{}, []string] = "client/tasks"
 
 // DLPTaskPrefix begins the name of each DLP provider in ListTasks.
 const DLPTaskPrefix = "the DLP provider "
+
+const settingsRemedy = "check the service's settings (`sotto kms settings list`) and the server that they name"
+
+// DescribeServer returns the server that the settings of a content service name.
+func DescribeServer(service string) dependency.Service {
+	return dependency.Service{Name: service, Finding: string(health.ServiceFailing), Remedy: settingsRemedy, Grace: dependency.NoGrace}
+}
+
+// DescribeDLPProvider returns a DLP provider. The console finds its finding by this name.
+func DescribeDLPProvider(name string) dependency.Service {
+	return dependency.Service{Name: "DLP provider " + name, Remedy: "repair or remove the provider; unchecked messages stay readable until it has checked them"}
+}
+
+// FetchDependencies returns the outside services of this node's processes, and the names of the DLP
+// providers of all nodes that respond.
+func (h *Hub) FetchDependencies(ctx context.Context) (statuses []dependency.Status, dlpProviders []string, _ error) {
+	if !h.IsInUse() {
+		return nil, nil, nil
+	}
+	r := h.newRoute(true)
+	if r.missing && len(r.processes) == 0 && len(r.peers) == 0 {
+		return nil, nil, errors.New("the content process is not connected")
+	}
+	for _, p := range r.processes {
+		own, _ := ListDependencies.Call(ctx, p, struct{}{}) // an earlier release lacks the procedure
+		statuses = append(statuses, own...)
+	}
+	limited, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	tasks, _ := r.listTasks(limited) // another check reports a node or process that does not respond
+	for _, task := range tasks {
+		if quoted, found := strings.CutPrefix(task, DLPTaskPrefix); found {
+			dlpProviders = append(dlpProviders, strings.Trim(quoted, `"`))
+		}
+	}
+	slices.Sort(dlpProviders)
+	return statuses, slices.Compact(dlpProviders), nil
+}
 
 // ListConsentTypes returns the type of consent of each service that the health check covers.
 func ListConsentTypes() map[string]keyring.Service {
@@ -67,7 +106,7 @@ func (h *Hub) NewHealthCheck(readApprovals func(context.Context) (approvals.Summ
 		for _, name := range slices.Sorted(maps.Keys(failures)) {
 			faults = append(faults, health.Fault{
 				Kind: health.ServiceFailing, Subject: name, Found: failures[name],
-				Remedy: "check the service's settings (`sotto kms settings list`) and the server that they name",
+				Remedy: settingsRemedy,
 			})
 		}
 		for _, name := range consented {

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
 // Paths of the two WebSockets of a process that dials in.
@@ -40,6 +41,8 @@ const (
 	ListTasks Procedure[struct{}, []string] = "tasks"
 	// ListFailures returns, by service, why it does not work although it has consent.
 	ListFailures Procedure[struct{}, map[string]string] = "failures"
+	// ListDependencies returns the outside services of the running services.
+	ListDependencies Procedure[struct{}, []dependency.Status] = "dependencies"
 )
 
 // Config configures a Hub.

@@ -1,6 +1,8 @@
 package alerts
 
 import (
+	"time"
+
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/feature/identity/mail/message"
 	"github.com/sotto-edge/sotto/internal/issuer"
@@ -46,11 +48,12 @@ type AlertRoute struct {
 
 // MailReport is the state of mail, for the appliance.
 type MailReport struct {
-	Enabled bool        `json:"enabled" doc:"Whether any organization sends mail."`
-	Pending bool        `json:"pending,omitempty" doc:"An alert or a message is waiting, so report again soon."`
-	Failure string      `json:"failure,omitempty" doc:"Why the first organization's mail has been failing for a minute."`
-	Route   *AlertRoute `json:"route,omitempty"`
-	Stats   MailStats   `json:"stats"`
+	Enabled  bool        `json:"enabled" doc:"Whether any organization sends mail."`
+	Pending  bool        `json:"pending,omitempty" doc:"An alert or a message is waiting, so report again soon."`
+	Failure  string      `json:"failure,omitempty" doc:"Why the first organization's mail has been failing for a minute."`
+	LastSent time.Time   `json:"lastSent,omitzero" doc:"When the SMTP server last accepted a message of the first organization."`
+	Route    *AlertRoute `json:"route,omitempty"`
+	Stats    MailStats   `json:"stats"`
 }
 
 // MailStats has the counters of one instance of the identity service.

@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
@@ -62,16 +63,20 @@ func Open(cfg Config) *Link {
 	}
 	l.state.Store(cached)
 	l.Parts.AddExclusiveTask("mail reports", l.run)
-	l.Parts.Findings = l.reportFailure
 	obs.Expose(cfg.Metrics, "sotto_mail", func() (alerts.MailStats, error) { return l.state.Load().Stats, nil })
 	return l
 }
 
-func (l *Link) reportFailure(context.Context) []health.Fault {
-	if failure := l.state.Load().Failure; failure != "" {
-		return []health.Fault{{Kind: health.MailFailing, Subject: "mail", Found: failure, Remedy: "check the SMTP server and the mail settings, then send a test message from the console's Mail page"}}
+// ListDependencies is a dependency.Source. The identity service has already waited for a failure to last.
+func (l *Link) ListDependencies(context.Context) ([]dependency.Status, error) {
+	state := l.state.Load()
+	if !state.Enabled && state.Failure == "" {
+		return nil, nil
 	}
-	return nil
+	relay := dependency.Service{
+		Name: "mail", Finding: string(health.MailFailing), Remedy: "check the SMTP server and the mail settings, then send a test message from the console's Mail page",
+	}
+	return []dependency.Status{relay.Describe(dependency.Outcomes{LastSuccess: state.LastSent, Error: state.Failure}, time.Now())}, nil
 }
 
 func (l *Link) callIdentity(ctx context.Context, timeout time.Duration, path string, in, out any) error {

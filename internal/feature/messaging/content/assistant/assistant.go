@@ -64,11 +64,11 @@ func newService(env content.Env) (out content.Service, err error) {
 	if env.Settings["url"] == "" {
 		return out, nil
 	}
-	if s.model, err = newModel(env.Settings, env.Log); err != nil {
+	if s.model, err = newModel(env.Settings, env.Dependencies, env.Log); err != nil {
 		return out, err
 	}
-	out.Check = s.model.readFailure
 	out.Run = func(ctx context.Context) error {
+		defer s.model.server.Remove()
 		s.model.monitorServer(ctx)
 		s.jobs.close()
 		return nil

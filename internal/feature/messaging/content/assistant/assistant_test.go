@@ -73,7 +73,7 @@ func startModel(t *testing.T, path string, handler http.HandlerFunc) *model {
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	settings := servicesettings.Values{"url": server.URL + path, "context-tokens": "16384", "timeout-seconds": "60"}
-	return must.Get(newModel(settings, slog.New(slog.DiscardHandler)))(t)
+	return must.Get(newModel(settings, nil, slog.New(slog.DiscardHandler)))(t)
 }
 
 func readPrompt(r *http.Request) string {
@@ -145,7 +145,7 @@ func TestFailingModels(t *testing.T) {
 			readPrompt(r)
 			c.handler(w, r)
 		})
-		if _, err := summarizeMessages(t.Context(), m, request, func(int) {}); err == nil || !strings.Contains(err.Error(), c.want) || m.readFailure() == nil {
+		if _, err := summarizeMessages(t.Context(), m, request, func(int) {}); err == nil || !strings.Contains(err.Error(), c.want) || m.server.ReadStatus().Error == "" {
 			t.Errorf("%s: got %v, want %s", c.path, err, c.want)
 		}
 	}

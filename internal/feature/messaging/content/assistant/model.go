@@ -11,15 +11,16 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
 const (
@@ -43,11 +44,10 @@ type model struct {
 	// The parameters that the server has refused, as those of reasoning models do.
 	refusesMaxTokens, refusesTemperature atomic.Bool
 
-	mu      sync.Mutex
-	failure error
+	server *dependency.Tracker
 }
 
-func newModel(settings servicesettings.Values, log *slog.Logger) (*model, error) {
+func newModel(settings servicesettings.Values, dependencies *dependency.Set, log *slog.Logger) (*model, error) {
 	trust, err := settings.TLSConfig("roots")
 	if err != nil {
 		return nil, err
@@ -63,7 +63,8 @@ func newModel(settings servicesettings.Values, log *slog.Logger) (*model, error)
 	transport := egress.NewTransport(trust)
 	transport.DisableKeepAlives = true // a POST is not repeated if the server has just closed an idle connection
 	return &model{
-		base: base, name: settings["model"], apiKey: settings["api-key"], contextTokens: settings.Int("context-tokens"),
+		server: dependencies.Track(contentlink.DescribeServer(Name)),
+		base:   base, name: settings["model"], apiKey: settings["api-key"], contextTokens: settings.Int("context-tokens"),
 		timeout:   time.Duration(settings.Int("timeout-seconds")) * time.Second,
 		transport: transport, slots: semaphore.NewWeighted(maxConcurrentRequests), log: log,
 	}, nil
@@ -142,12 +143,14 @@ func (m *model) sendRequest(ctx context.Context, method, path string, body []byt
 // monitorServer keeps the health finding current until the context ends. Only a completion tests the
 // key and the model's name, but it also keeps the model loaded, so a healthy server gets none.
 func (m *model) monitorServer(ctx context.Context) {
-	for healthy := false; ; healthy = m.readFailure() == nil {
+	for healthy := false; ; healthy = m.server.ReadStatus().Error == "" {
 		if healthy {
 			status, _, err := m.sendRequest(ctx, http.MethodGet, "models", nil)
 			healthy = err == nil && status < http.StatusInternalServerError
 		}
-		if !healthy {
+		if healthy {
+			m.recordOutcome(ctx, nil)
+		} else {
 			_, err := m.requestCompletion(ctx, "Say OK.", 1)
 			if errors.Is(err, errNoText) {
 				err = nil
@@ -164,16 +167,8 @@ func (m *model) recordOutcome(ctx context.Context, err error) {
 	if ctx.Err() != nil {
 		return
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if err != nil && (m.failure == nil || m.failure.Error() != err.Error()) {
+	before := m.server.ReadStatus().Error
+	if m.server.Record(err); err != nil && m.server.ReadStatus().Error != before {
 		m.log.Warn("language model request failed", "err", err)
 	}
-	m.failure = err
-}
-
-func (m *model) readFailure() error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.failure
 }

@@ -31,7 +31,7 @@ func TestOllama(t *testing.T) {
 	must.Succeed(t, server.Start())
 	t.Cleanup(func() { _, _ = server.Process.Signal(os.Interrupt), server.Wait() }) // it then stops its runner
 	settings := servicesettings.Values{"url": "http://" + address, "model": "fixed", "context-tokens": "4096", "timeout-seconds": "120"}
-	m := must.Get(newModel(settings, slog.New(slog.DiscardHandler)))(t)
+	m := must.Get(newModel(settings, nil, slog.New(slog.DiscardHandler)))(t)
 	must.WaitFor(t, "Ollama", func() bool {
 		status, _, _ := m.sendRequest(t.Context(), http.MethodGet, "models", nil)
 		return status == http.StatusOK

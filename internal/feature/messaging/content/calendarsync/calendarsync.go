@@ -23,11 +23,13 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calendar"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content/caldav"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/kms/servicesettings"
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 
@@ -59,7 +61,6 @@ type connector struct {
 
 	mu      sync.Mutex
 	signIns *ratelimit.Keyed[string, rate.Limiter]
-	failure error // of the last round
 }
 
 func newService(env content.Env) (content.Service, error) {
@@ -70,7 +71,7 @@ func newService(env content.Env) (content.Service, error) {
 	c := &connector{env: env, transport: egress.NewTransport(trust), signIns: ratelimit.NewBuckets[string](10_000, rate.Every(time.Minute), signInBurst)}
 	c.transport.MaxIdleConnsPerHost = concurrentAccounts
 	c.server, err = url.Parse(env.Settings["url"])
-	return content.Service{Maintain: c.runRounds, Check: c.getFailure, Operations: map[string]content.Operation{
+	return content.Service{Maintain: c.runRounds, Operations: map[string]content.Operation{
 		"describe": content.NewOperation(func(context.Context, string, struct{}) (map[string]string, error) {
 			return map[string]string{"server": c.getOrigin()}, nil
 		}),
@@ -126,7 +127,9 @@ func (c *connector) discoverCalendars(ctx context.Context, account string, in cr
 func (c *connector) runRounds(ctx context.Context) error {
 	defer c.transport.CloseIdleConnections()
 	var known map[string]*accountSync
-	c.repeatRound(ctx, time.Duration(c.env.Settings.Int("interval"))*time.Second, func() error {
+	server := c.env.Dependencies.Track(contentlink.DescribeServer(wire.CalendarService))
+	defer server.Remove() // another process may take over
+	c.repeatRound(ctx, server, time.Duration(c.env.Settings.Int("interval"))*time.Second, func() error {
 		accounts, err := calendar.ListAccounts.Call(ctx, c.env.Core, struct{}{})
 		if err == nil {
 			current := make(map[string]*accountSync, len(accounts))
@@ -143,19 +146,21 @@ func (c *connector) runRounds(ctx context.Context) error {
 }
 
 // repeatRound calls round until ctx ends, and records a failure that outlasts the retries.
-func (c *connector) repeatRound(ctx context.Context, interval time.Duration, round func() error) {
-	defer c.setFailure(nil) // another process may take over
+func (c *connector) repeatRound(ctx context.Context, server *dependency.Tracker, interval time.Duration, round func() error) {
 	for retries := 0; ctx.Err() == nil; {
 		pause := interval
 		switch err := round(); {
 		case err == nil:
 			retries = 0
-			c.setFailure(nil)
+			server.Record(nil)
 		case retries < roundRetries:
 			retries++
 			pause = min(interval, retryInterval)
 		case ctx.Err() == nil:
-			c.setFailure(err)
+			if server.ReadStatus().Error == "" {
+				c.env.Log.Warn("calendar synchronization failed", "err", err)
+			}
+			server.Record(err)
 		}
 		run.Sleep(ctx, pause)
 	}
@@ -179,19 +184,4 @@ func syncAccounts(ctx context.Context, accounts map[string]*accountSync) error {
 		return fmt.Errorf("%d of %d calendars are not synchronized: %w", failed.Load(), len(accounts), err)
 	}
 	return nil
-}
-
-func (c *connector) setFailure(err error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if err != nil && c.failure == nil {
-		c.env.Log.Warn("calendar synchronization failed", "err", err)
-	}
-	c.failure = err
-}
-
-func (c *connector) getFailure() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.failure
 }

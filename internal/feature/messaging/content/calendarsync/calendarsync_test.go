@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/calendar"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/format/ical"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/schedulelink"
@@ -107,9 +108,10 @@ func TestBriefFailureIsNoFault(t *testing.T) {
 		defer cancel()
 		start := time.Now()
 		var rounds, faulty []int
-		c.repeatRound(ctx, 30*time.Second, func() error {
+		server := c.env.Dependencies.Track(contentlink.DescribeServer("calendar"))
+		c.repeatRound(ctx, server, 30*time.Second, func() error {
 			second := int(time.Since(start).Seconds())
-			if rounds = append(rounds, second); c.getFailure() != nil {
+			if rounds = append(rounds, second); server.ReadStatus().Failing {
 				faulty = append(faulty, second)
 			}
 			if second < 8 || second > 30 && second < 100 {

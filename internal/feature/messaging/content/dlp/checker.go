@@ -6,12 +6,14 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/compliance"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/envelope"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
 const maxRemembered = 65536
@@ -21,10 +23,20 @@ type checker struct {
 	env      content.Env
 	provider Provider
 	endpoint *endpoint
+	tracker  atomic.Pointer[dependency.Tracker]
 
 	mu sync.Mutex
 	// done has the IDs of recent checks. Reactions, replies and retries deliver a revision again.
 	done map[string]bool
+}
+
+// trackProvider runs while this process has the lease. Afterwards its last error says nothing of the provider.
+func (c *checker) trackProvider(ctx context.Context) error {
+	tracker := c.env.Dependencies.Track(contentlink.DescribeDLPProvider(c.provider.Name))
+	defer tracker.Remove()
+	c.tracker.Store(tracker)
+	<-ctx.Done()
+	return nil
 }
 
 func (c *checker) consume(ctx context.Context, batch contentlink.Batch) error {
@@ -84,7 +96,9 @@ func (c *checker) obtainVerdict(ctx context.Context, request check, m wire.Messa
 		}
 		request.Files, budget = append(request.Files, file), budget-int64(len(file.Content))
 	}
-	return c.endpoint.requestVerdict(ctx, request)
+	v, err := c.endpoint.requestVerdict(ctx, request)
+	c.tracker.Load().Record(err)
+	return v, err
 }
 
 func (c *checker) readFile(ctx context.Context, space string, f envelope.File, budget int64) (checkedFile, error) {

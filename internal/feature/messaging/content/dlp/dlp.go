@@ -109,7 +109,7 @@ func (s *service) runChecker(ctx context.Context, p Provider) error {
 	defer endpoint.transport.CloseIdleConnections()
 	c := &checker{env: s.env, provider: p, endpoint: endpoint, done: map[string]bool{}}
 	c.env.Log = s.env.Log.With("provider", p.Name)
-	return content.Follow(ctx, c.env, s.newSubscription(p).CursorName(), compliance.ReadChanges, c.consume)
+	return content.Follow(ctx, c.env, s.newSubscription(p).CursorName(), compliance.ReadChanges, c.consume, c.trackProvider)
 }
 
 func (s *service) waitForChange(ctx context.Context) {

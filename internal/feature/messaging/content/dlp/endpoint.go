@@ -2,12 +2,14 @@ package dlp
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strconv"
 	"time"
@@ -98,7 +100,7 @@ func (e *endpoint) requestVerdict(ctx context.Context, c check) (v verdict, err 
 	request.Header.Set("Webhook-Signature", e.secret.Sign(c.formatID(), now, body))
 	response, err := e.transport.RoundTrip(request)
 	if err != nil {
-		return v, fmt.Errorf("dlp: %w", err)
+		return v, describeTransportError(ctx, err)
 	}
 	defer response.Body.Close()
 	switch response.StatusCode {
@@ -108,6 +110,16 @@ func (e *endpoint) requestVerdict(ctx context.Context, c check) (v verdict, err 
 		return verdict{wire.ActionFlag, ruleRejected}, nil
 	}
 	return v, fmt.Errorf("dlp: the provider answered with status %d", response.StatusCode)
+}
+
+// describeTransportError keeps only the causes that cannot quote a malformed response.
+func describeTransportError(ctx context.Context, err error) error {
+	if cause, ok := errors.AsType[*net.OpError](err); ok {
+		return fmt.Errorf("dlp: %w", cause)
+	} else if cause, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return fmt.Errorf("dlp: %w", cause)
+	}
+	return fmt.Errorf("dlp: %w", cmp.Or(ctx.Err(), errors.New("the provider sent no valid HTTP response")))
 }
 
 func parseVerdict(body io.Reader) (v verdict, err error) {

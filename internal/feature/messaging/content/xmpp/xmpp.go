@@ -51,28 +51,22 @@ type gateway struct {
 	changed   run.Bell // of connected
 
 	mu       sync.Mutex
-	failure  error  // of the connection
 	obstacle string // that the appliance reports
 }
 
 func (g *gateway) checkHealth() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.failure != nil {
-		return fmt.Errorf("no connection to the XMPP server: %w", g.failure)
-	} else if g.obstacle != "" {
+	if g.obstacle != "" {
 		return errors.New(g.obstacle)
 	}
 	return nil
 }
 
-func (g *gateway) setFailure(err error) {
+func (g *gateway) clearObstacle() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if err != nil && g.failure == nil {
-		g.env.Log.Warn("no connection to the XMPP server; retrying", "err", err)
-	}
-	g.failure, g.obstacle = err, ""
+	g.obstacle = ""
 }
 
 func (g *gateway) followLease(ctx context.Context) error {
@@ -111,7 +105,7 @@ func (g *gateway) holdLease(service context.Context, claim contentlink.Claim) {
 	}
 	cancel()
 	connecting.Wait()
-	if g.setFailure(nil); service.Err() != nil {
+	if g.clearObstacle(); service.Err() != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(service), cleanupTimeout)
 		defer cancel()
 		claim.Yield = true
@@ -141,18 +135,23 @@ func (g *gateway) setConnected(connected bool) {
 }
 
 func (g *gateway) keepConnected(ctx context.Context) {
+	server := g.env.Dependencies.Track(contentlink.DescribeServer(wire.XMPPService))
+	defer server.Remove() // another process may take over
 	for retry := (run.Backoff{Shortest: 250 * time.Millisecond, Longest: 5 * time.Second, Steady: time.Minute}); ctx.Err() == nil; {
 		start := time.Now()
 		conn, err := component.Dial(ctx, g.store.settings.connection)
 		if err == nil {
 			g.env.Log.Info("connected to the XMPP server")
-			g.setFailure(nil)
+			server.Record(nil)
 			g.setConnected(true)
 			err = newSession(conn, g.store).serveConnection(ctx, &g.outbox)
 			g.setConnected(false)
 		}
 		if ctx.Err() == nil {
-			g.setFailure(err)
+			if server.ReadStatus().Error == "" {
+				g.env.Log.Warn("no connection to the XMPP server; retrying", "err", err)
+			}
+			server.Record(fmt.Errorf("no connection to the XMPP server: %s", fmt.Sprint(err))) // not wrapped: a lost session may be context.Canceled
 			g.store.logFailure(ctx, "expire messages", g.outbox.forwardMessages(ctx, nil))
 			retry.Wait(ctx, time.Since(start))
 		}
