@@ -61,8 +61,8 @@ func newHost(ctx context.Context, opts Options, log *slog.Logger, logs *obs.LogC
 	h.Health, h.Dependencies = health.NewMonitor(log), dependency.OpenSet(opts.DataDir)
 	if !trial.IsCopy(opts.DataDir) { // which reaches no other server
 		h.Health.WatchDependencies(h.Dependencies, h.Metrics)
+		h.Exclusive.Go("dependencies", h.Dependencies.Run)
 	}
-	h.Exclusive.Go("dependencies", h.Dependencies.Run)
 	return h
 }
 

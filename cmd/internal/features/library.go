@@ -35,6 +35,7 @@ func (a *installation) openLibrary() (err error) {
 		if cfg.Bucket, err = bucket.Open(settings.Bucket, settings.BucketCredentials); err != nil {
 			return fmt.Errorf("recording.bucket: %w", err)
 		}
+		cfg.Bucket.Track(a.Dependencies, "recording.bucket")
 	}
 	peers := &libraryPeers{cluster: a.Cluster, routing: a.Routing}
 	if a.Routing != nil {

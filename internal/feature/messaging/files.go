@@ -1,8 +1,11 @@
 package messaging
 
 import (
+	"context"
 	"fmt"
+	"net/http"
 
+	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/admin"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/blobs"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
@@ -35,7 +38,28 @@ func openFiles(m *Messaging, service *spaces.Config) (*files.Service, error) {
 	admin.RegisterSettings(m.policy.admin, files.Downloads)
 	obs.Expose(m.cfg.Metrics, "sotto_messaging_files", func() (files.Stats, error) { return s.Stats(), nil })
 	m.AddTask("messaging files", s.Run)
+	checkFiles(m, s, storage)
 	return s, nil
+}
+
+// checkFiles lets operators compare the storage with the database, and watches a bucket.
+func checkFiles(m *Messaging, s *files.Service, storage blobs.Store) {
+	comparer := s.NewComparer("")
+	if bucket, ok := storage.(*blobs.Bucket); ok {
+		comparer = s.NewComparer(blobs.Directory(datadir.Files(m.cfg.DataDir)))
+		bucket.Track(m.cfg.Dependencies, "messaging.files_bucket")
+		m.cfg.Dependencies.AddSource(comparer.ListDependencies)
+		m.AddExclusiveTask("files comparison", comparer.Run)
+	}
+	admin.Register(m.policy.admin, adminaccess.MessagingWrite, "check-files", http.MethodPost, "/check-files", "Compare the storage of files with the database",
+		func(ctx context.Context, _ *struct{}) (*admin.Body[files.FileComparison], error) {
+			result, err := comparer.Compare(ctx)
+			if err != nil {
+				m.cfg.Log.Warn("comparison of files failed", "err", err)
+				return nil, wire.Errorf(wire.CodeUnavailable, "the storage or the database is unavailable; `sotto doctor` names the cause")
+			}
+			return &admin.Body[files.FileComparison]{Body: result}, nil
+		})
 }
 
 // newStorageCheck returns the check that the blob directory needs, or nil for a bucket.

@@ -27,6 +27,8 @@ type Config struct {
 type Location struct {
 	Client         *minio.Client
 	Bucket, Prefix string
+
+	transport *trackedTransport
 }
 
 // errURL does not quote the URL, which may contain a password.
@@ -52,9 +54,10 @@ func Open(cfg Config) (Location, error) {
 		transport.DisableCompression = true // an object is returned as it is stored
 		cfg.Transport = transport
 	}
+	transport := &trackedTransport{next: cfg.Transport}
 	client, err := minio.New(u.Host, &minio.Options{
 		Creds: credentials.NewStaticV4(id, secret, ""), Secure: u.Scheme == "https", Region: u.Query().Get("region"),
-		Transport: cfg.Transport, MaxRetries: cfg.MaxAttempts,
+		Transport: transport, MaxRetries: cfg.MaxAttempts,
 	})
-	return Location{client, bucket, prefix}, err
+	return Location{client, bucket, prefix, transport}, err
 }

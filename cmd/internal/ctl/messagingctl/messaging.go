@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl/identityctl"
 	messagingadmin "github.com/sotto-edge/sotto/internal/feature/messaging/admin"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/files"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/format/xmppaddr"
@@ -34,6 +35,8 @@ type Commands struct {
 	Spaces spaceCommands       `cmd:"" help:"List, archive and repair spaces, and appoint moderators."`
 	Expire messagingExpire     `cmd:"" help:"Delete expired messages now instead of within the hour."`
 	Erase  messagingErase      `cmd:"" help:"Delete all messages and reactions of a user. This cannot be undone."`
+
+	CheckFiles messagingCheckFiles `cmd:"" help:"Compare the bucket or directory of files with the database, and fail if something is missing."`
 }
 
 type (
@@ -43,8 +46,9 @@ type (
 		Section  string   `arg:"" help:"Section, such as retention."`
 		Settings []string `arg:"" name:"key=value" sep:"none" help:"Settings to change. A value is JSON, plain text, or a list separated by commas; KEY= empties a text or list."`
 	}
-	messagingExpire struct{}
-	messagingErase  struct {
+	messagingCheckFiles struct{}
+	messagingExpire     struct{}
+	messagingErase      struct {
 		User string `arg:"" help:"Email address, account ID, or ID@DOMAIN."`
 		Yes  bool   `help:"Confirm the erasure."`
 	}
@@ -181,6 +185,26 @@ func (messagingExpire) Run(c *client) error {
 	return callMessaging(c, http.MethodPost, "/expire", nil, func(w io.Writer, result retention.Sweep) {
 		fmt.Fprintf(w, "expired messages\t%d\nreleased from holds\t%d\nretention clock\t%s\n", result.Expired, result.Released, result.Time.Local().Format(time.DateTime))
 	})
+}
+
+// Run compares the storage of files with the database.
+func (messagingCheckFiles) Run(c *client) error {
+	client, err := c.ConnectAdmin()
+	if err != nil {
+		return err
+	}
+	client.Timeout = time.Hour
+	var result files.FileComparison
+	err = c.Request(client, http.MethodPost, c.buildPath("/check-files"), nil, &result, func(w io.Writer) {
+		fmt.Fprintf(w, "blobs\t%d\nmissing\t%d\nstill in files/\t%d\n", result.Blobs, result.Missing, result.Uncopied)
+		for _, path := range result.Examples {
+			fmt.Fprintf(w, "missing blob\t%s\n", path)
+		}
+	})
+	if err == nil && result.Missing > 0 {
+		return fmt.Errorf("ctl: the storage lacks %d of %d blobs", result.Missing, result.Blobs)
+	}
+	return err
 }
 
 // Run erases a user's content.

@@ -24,6 +24,8 @@ type Store interface {
 	Remove(ctx context.Context, name Name) error
 	// RemoveFile removes all blobs of a file, including those of interrupted requests.
 	RemoveFile(ctx context.Context, file string) error
+	// List returns the sizes of the blobs whose names begin with shard, which is two hexadecimal digits.
+	List(ctx context.Context, shard string) (map[Name]int64, error)
 }
 
 // Name identifies a blob as FILE-SUFFIX: the ID of its file, and 16 random bytes in hexadecimal.
@@ -42,11 +44,17 @@ func (n Name) Valid() bool {
 	return wire.IsFileID(file) && wire.IsFileID(suffix)
 }
 
-// path returns the location of a blob, relative to the root of a store.
-func (n Name) path() string {
+// Path returns the location of a blob, relative to the root of a store.
+func (n Name) Path() string {
 	file, suffix, _ := strings.Cut(string(n), "-")
 	return filePath(file) + "/" + suffix
 }
 
 // filePath spreads the files over 256 directories.
 func filePath(file string) string { return file[:2] + "/" + file }
+
+// parsePath is the inverse of Name.Path. The result is not valid for the path of anything else.
+func parsePath(path string) Name {
+	_, rest, _ := strings.Cut(path, "/")
+	return Name(strings.Replace(rest, "/", "-", 1))
+}

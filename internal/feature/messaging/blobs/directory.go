@@ -17,7 +17,7 @@ type Directory string
 
 // Put implements Store.
 func (d Directory) Put(_ context.Context, name Name, content io.Reader, size int64) error {
-	path := filepath.Join(string(d), name.path())
+	path := filepath.Join(string(d), name.Path())
 	parent := filepath.Dir(path)
 	for _, dir := range []string{string(d), filepath.Dir(parent), parent} { // each new entry is synced
 		if err := atomicfile.Folder(dir); err != nil {
@@ -40,7 +40,7 @@ func (d Directory) Put(_ context.Context, name Name, content io.Reader, size int
 
 // Get implements Store.
 func (d Directory) Get(_ context.Context, name Name) (io.ReadCloser, int64, error) {
-	file, err := os.Open(filepath.Join(string(d), name.path()))
+	file, err := os.Open(filepath.Join(string(d), name.Path()))
 	if err != nil {
 		return nil, 0, fmt.Errorf("blobs: %w", err)
 	}
@@ -53,7 +53,7 @@ func (d Directory) Get(_ context.Context, name Name) (io.ReadCloser, int64, erro
 
 // Remove implements Store.
 func (d Directory) Remove(_ context.Context, name Name) error {
-	if err := os.Remove(filepath.Join(string(d), name.path())); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(filepath.Join(string(d), name.Path())); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("blobs: %w", err)
 	}
 	return nil
@@ -70,4 +70,33 @@ func (d Directory) RemoveFile(_ context.Context, file string) error {
 		return fmt.Errorf("blobs: %w", err)
 	}
 	return nil
+}
+
+// List implements Store.
+func (d Directory) List(_ context.Context, shard string) (map[Name]int64, error) {
+	sizes := map[Name]int64{}
+	return sizes, fs.WalkDir(os.DirFS(string(d)), shard, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			var info fs.FileInfo
+			if info, err = entry.Info(); err == nil {
+				sizes[parsePath(path)] = info.Size()
+			}
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("blobs: %w", err)
+		}
+		return nil
+	})
+}
+
+// IsEmpty reports whether the directory has no blobs, or cannot be read.
+func (d Directory) IsEmpty() bool {
+	empty := true
+	_ = fs.WalkDir(os.DirFS(string(d)), ".", func(path string, _ fs.DirEntry, _ error) error {
+		if empty = !parsePath(path).Valid(); empty {
+			return nil
+		}
+		return fs.SkipAll
+	})
+	return empty
 }

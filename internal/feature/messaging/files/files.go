@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 //go:embed migrations
@@ -74,6 +75,10 @@ type Stats struct {
 type Service struct {
 	cfg  Config
 	wake chan struct{} // of the sweeper
+
+	// A download has found a blob missing.
+	blobMissed   run.Bell
+	blobMissedAt atomic.Int64 // in seconds since 1970
 
 	uploaded, downloaded, removed, abandoned, policyRefused, quotaRefused, storeErrors atomic.Int64
 }

@@ -241,6 +241,8 @@ func (s *Service) openChunk(ctx context.Context, c Chunk, check func(*store.Tx, 
 	}
 	problem := s.reportStoreError(ctx, err)
 	if errors.Is(err, fs.ErrNotExist) {
+		s.blobMissedAt.Store(time.Now().Unix())
+		s.blobMissed.Ring()
 		problem = wire.Errorf(wire.CodeNotFound, "the file is missing from the storage")
 	}
 	return nil, 0, problem
