@@ -1,6 +1,7 @@
 package tlscert
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -28,6 +29,8 @@ type Status struct {
 	IssuanceError string
 	// IssuanceFailures counts the failed ACME attempts of this process.
 	IssuanceFailures uint64
+	// FileProblem is a broken chain, or the reason why changed files were refused. It may be nil.
+	FileProblem *Problem
 }
 
 // Problem is a fault of a certificate.
@@ -42,7 +45,7 @@ func (s *Source) Status() Status {
 	leaf, issued := s.Leaf(), s.issuance.Load()
 	status := Status{Origin: OriginSelfSigned, NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter}
 	if s.fromFiles.Load() {
-		status.Origin = OriginFile
+		status.Origin, status.FileProblem = OriginFile, cmp.Or(s.reloadProblem.Load(), s.chainProblem.Load())
 	} else if issued != nil {
 		status.ACME, status.IssuanceError, status.IssuanceFailures = true, issued.Error, issued.Failures
 		if issued.Certificate != nil {
@@ -68,6 +71,8 @@ func (s Status) Check(now time.Time) *Problem {
 		return &Problem{"the certificate is not valid before " + s.NotBefore.UTC().Format(time.RFC3339), "check the clock, or use another certificate", true}
 	case now.After(s.NotAfter):
 		return &Problem{"the certificate expired at " + until + cause, renew, true}
+	case s.FileProblem != nil:
+		return s.FileProblem
 	case s.IssuanceError != "" && s.Origin == OriginSelfSigned:
 		return &Problem{"the certificate is self-signed" + cause, renew, false}
 	case s.IssuanceError != "" || s.Origin != OriginSelfSigned && s.NotAfter.Sub(now) < min(expiryWarning, s.NotAfter.Sub(s.NotBefore)/4):

@@ -12,6 +12,7 @@ package tlscert
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/tls"
@@ -59,11 +60,14 @@ type Source struct {
 	issuance  atomic.Pointer[Issuance] // nil without ACME
 	changed   atomic.Pointer[chan struct{}]
 
+	chainProblem, reloadProblem atomic.Pointer[Problem] // of the files
+
 	mu    sync.Mutex // guards the rest; never held during a handshake
 	files Files
 	seen  [2]stamp
 
-	byAddress map[netip.Addr]*tls.Certificate // see findCertificate
+	chainCheckedAt time.Time
+	byAddress      map[netip.Addr]*tls.Certificate // see findCertificate
 }
 
 // stamp tells whether a file has changed without reading it.
@@ -127,11 +131,24 @@ func (s *Source) Reload(files Files) error {
 	before := s.current.Swap(cert)
 	s.fromFiles.Store(files != Files{})
 	s.files, s.seen, s.byAddress = files, seen, nil
+	s.checkChain()
 	if before != nil && bytes.Equal(before.Leaf.Raw, cert.Leaf.Raw) {
 		return nil
 	}
 	s.announce(s.publicCertificate())
 	return nil
+}
+
+// chainCheckInterval finds a CA certificate that expires while it is in use.
+const chainCheckInterval = time.Hour
+
+// checkChain requires s.mu.
+func (s *Source) checkChain() {
+	var problem *Problem
+	if s.chainCheckedAt = s.cfg.Now(); s.files != (Files{}) {
+		problem = CheckChain(s.current.Load(), s.chainCheckedAt)
+	}
+	s.chainProblem.Store(problem)
 }
 
 // Watch takes over changed files and renews the self-signed certificate until
@@ -152,6 +169,11 @@ func (s *Source) Watch(ctx context.Context) error {
 		if err != nil && (refused == nil || err.Error() != refused.Error()) {
 			s.log.Warn("certificate reload failed, keeping the current certificate", "err", err)
 		}
+		if err == nil {
+			s.reloadProblem.Store(nil)
+		} else if refused != nil {
+			s.reloadProblem.Store(&Problem{Found: "the new certificate is not in use: " + err.Error(), Remedy: "correct the files; the server reloads them automatically"})
+		}
 		refused = err
 	}
 }
@@ -159,6 +181,9 @@ func (s *Source) Watch(ctx context.Context) error {
 func (s *Source) refresh() error {
 	s.mu.Lock()
 	files, seen := s.files, s.seen
+	if s.cfg.Now().Sub(s.chainCheckedAt) >= chainCheckInterval {
+		s.checkChain()
+	}
 	s.mu.Unlock()
 	if files == (Files{}) {
 		if !due(s.current.Load().Leaf, s.cfg.Now()) {
@@ -184,7 +209,7 @@ func look(files Files) (seen [2]stamp) {
 func Load(files Files) (*tls.Certificate, error) {
 	cert, err := tls.LoadX509KeyPair(files.Cert, files.Key)
 	if err != nil {
-		return nil, fmt.Errorf("tlscert: %s and %s: %w", files.Cert, files.Key, err)
+		return nil, fmt.Errorf("tlscert: %s and %s: %w", files.Cert, files.Key, cmp.Or(explainMisplacedLeaf(files), err))
 	}
 	return &cert, nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
 var (
@@ -38,6 +39,9 @@ type SinkConfig struct {
 	Now func() time.Time
 	// Log is told when the receiver goes and comes back. [discards]
 	Log *slog.Logger
+
+	// Internal is for Sotto's own programs, and may change in any release. Leave it zero.
+	Internal struct{ Receiver *dependency.Tracker }
 }
 
 // Sink sends rows to a receiver of syslog over TLS, RFC 5425, from where it has come to. What it has not sent is in the database: it
@@ -130,6 +134,7 @@ func (s *Sink) serve(ctx context.Context) error {
 
 // note keeps since when it fails.
 func (s *Sink) note(err error) {
+	s.cfg.Internal.Receiver.Record(err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {

@@ -17,7 +17,7 @@ func (a *Appliance) openTracing(context.Context) error {
 	if a.Settings.Tracing.Endpoint == "" {
 		return nil
 	}
-	tracer, flush, err := traceexport.Start(a.Settings.Tracing, a.Options.Version, string(member.GetConfiguredName(a.Settings.Cluster)), a.Log)
+	tracer, flush, err := traceexport.Start(a.Settings.Tracing, a.Options.Version, string(member.GetConfiguredName(a.Settings.Cluster)), a.Dependencies, a.Log)
 	if err != nil {
 		return fmt.Errorf("tracing: %w", err)
 	}

@@ -93,7 +93,7 @@ func (a *Appliance) openCore(ctx context.Context) (err error) {
 	if c.Events, err = operations.OpenEvents(operations.EventsConfig{
 		Settings: a.Settings, DataDir: a.DataDir, Version: a.Options.Version, Store: c.Store, Successor: a.IsSuccessor(),
 		Database: c.Database, Spool: c.outageFiles,
-		Cluster: a.Cluster, Applications: c.applicationWebhooks, Log: a.Log, Metrics: a.Metrics,
+		Cluster: a.Cluster, Applications: c.applicationWebhooks, Dependencies: a.Dependencies, Log: a.Log, Metrics: a.Metrics,
 	}); err != nil {
 		return err
 	}

@@ -24,6 +24,7 @@ func (a *Appliance) addInsight(api *API) (err error) {
 	}
 	meetings := history.Open(cfg)
 	a.Add(meetings.Parts)
+	a.Dependencies.AddSource(meetings.ListDependencies)
 	a.AddRetentionCounter("history.keep_days", meetings.CountBefore)
 	if api.Backups != nil {
 		a.AddRetentionCounter("backup.keep_days", newSetCounter(api.Backups, a.Settings.Backup.To))

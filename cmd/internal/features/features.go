@@ -93,6 +93,7 @@ func (a *installation) ExtendAPI(api *appliance.API) error {
 	if a.kms != nil {
 		a.Rewinds.AddSource("kms", a.approvals.ReadRewinds)
 		a.Dependencies.AddSource(a.approvals.ReadDependencies)
+		a.Health.AddCheck(health.Interval, servicechecks.NewKitSealCheck(a.DataDir, a.Services.Descriptors().Runs("kms") && !a.Settings.KMS.Sealed, a.approvals))
 		a.Health.AddCheck(health.Interval, servicechecks.NewArchivingCheck("audit archives", a.approvals))
 	}
 

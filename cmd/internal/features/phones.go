@@ -15,6 +15,7 @@ func (a *installation) openPhones() {
 		Seed: a.Seed, Meetings: a.Meetings.Service, Rooms: a.Rooms, Tokens: a.Tokens, Accounts: a.Accounts,
 		Routing: a.Routing, Cluster: a.Cluster, HasChild: a.Settings.SIP.Enabled, IsDatabaseAvailable: a.Database.Available,
 		Activity: a.Events.Activity, Usage: a.Events.Usage, SendWebhook: a.Events.SendWebhook, Log: a.Log, Metrics: a.Metrics,
+		Dependencies: a.Dependencies,
 	}
 	if a.identity != nil {
 		phones.Users = a.identity.Follower.Statuses()

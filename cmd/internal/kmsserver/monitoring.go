@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/kms/pilot"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/kms"
 	"github.com/sotto-edge/sotto/kms/audit"
@@ -28,7 +29,7 @@ type Syslog struct {
 }
 
 // start starts the export. It returns nil if none is configured.
-func (c Syslog) start(s *store.Store, log *slog.Logger) (*audit.Sink, error) {
+func (c Syslog) start(s *store.Store, dependencies *dependency.Set, log *slog.Logger) (*audit.Sink, error) {
 	if c.Syslog == "" {
 		return nil, nil
 	}
@@ -53,7 +54,11 @@ func (c Syslog) start(s *store.Store, log *slog.Logger) (*audit.Sink, error) {
 	if err != nil {
 		return nil, err
 	}
-	return audit.StartSink(audit.SinkConfig{Store: s, Address: c.Syslog, TLS: cfg, Host: host, Log: log}), nil
+	sink := audit.SinkConfig{Store: s, Address: c.Syslog, TLS: cfg, Host: host, Log: log}
+	sink.Internal.Receiver = dependencies.Track(dependency.Service{
+		Name: "syslog server " + c.Syslog, Remedy: "check the server and its certificates; the audit records wait in the database",
+	})
+	return audit.StartSink(sink), nil
 }
 
 func (c Config) newMetrics(server *kms.Server, quotas *keyring.Quotas, router kms.Router, ready func() error) *obs.Metrics {

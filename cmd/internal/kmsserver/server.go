@@ -142,7 +142,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 			return err
 		}
 	}
-	sink, err := c.Syslog.start(database, log)
+	sink, err := c.Syslog.start(database, p.Dependencies, log)
 	if err != nil {
 		return err
 	}
@@ -261,7 +261,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 			SignedOut: func(device string) bool { return users.Admit(ctx, wire.Caller{Device: device}) != nil },
 		},
 	}.Handler()
-	accounts = approvals.WithDependencies(p.Dependencies, accounts)
+	accounts = approvals.WithSeal(ctx, database, approvals.WithDependencies(p.Dependencies, accounts))
 	if err := p.ServeSocket(c.AccountsSocket, joins.AcceptLocal(group.Context(), approvals.WithSummary(keys, getArchiving, approvals.WithRewinds(database, accounts)))); err != nil {
 		return err
 	}

@@ -8,9 +8,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"filippo.io/age"
 
@@ -18,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
+	"github.com/sotto-edge/sotto/kms/seal"
 )
 
 const fileName = "kit-record.json"
@@ -26,6 +29,8 @@ type record struct {
 	Destination string `json:"destination"`
 	Credentials string `json:"credentials_sha256"`
 	Recipient   string `json:"recipient"`
+	// Seal is the ID of the kit's seal key, or NoSeal. It is empty in a record of version 1.2.0 or earlier.
+	Seal string `json:"seal,omitempty"`
 	// Exposed has the recipients of the kits that have been on the disk. It is nil in a record of
 	// version 1.1.0 or earlier, whose setup wrote each kit's secrets to a file.
 	Exposed []string `json:"exposed"`
@@ -48,6 +53,25 @@ func ListExposed(dataDir string) []string {
 	return r.Exposed
 }
 
+// NoSeal is the Seal.ID of a kit without a seal key.
+const NoSeal = "none"
+
+// Seal describes the seal key of the recorded kit.
+type Seal struct {
+	ID         string // as seal.Keeper.ID, or NoSeal; empty: unknown
+	RecordedAt time.Time
+}
+
+// ReadSeal reports whether a kit is recorded, and returns its seal.
+func ReadSeal(dataDir string) (_ Seal, found bool) {
+	info, err := os.Stat(filepath.Join(dataDir, fileName))
+	if err != nil {
+		return Seal{}, false
+	}
+	r, found := read(dataDir)
+	return Seal{r.Seal, info.ModTime()}, found
+}
+
 func hashCredentials(text string) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(strings.TrimSpace(text))))
 }
@@ -66,7 +90,13 @@ func SelectDestination(to []string) string {
 // Write records a kit as the owner of the data directory, and whether it has been on the disk. It is
 // for commands; see supervisor.AsOwner.
 func Write(dataDir string, kit recoverykit.Kit, exposed bool) error {
-	r := record{Destination: kit.Destination, Credentials: hashCredentials(kit.Credentials)}
+	r := record{Destination: kit.Destination, Credentials: hashCredentials(kit.Credentials), Seal: NoSeal}
+	if key, err := seal.ParseKeyFile([]byte(kit.SealKey)); err == nil {
+		r.Seal = key.ID()
+		_ = key.Close() // it only zeroizes
+	} else if kit.SealKey != "" {
+		r.Seal = ""
+	}
 	if key, err := age.ParseX25519Identity(kit.BackupKey); err == nil {
 		r.Recipient = key.Recipient().String()
 	} else if key, err := age.ParseHybridIdentity(kit.BackupKey); err == nil {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/store"
@@ -44,6 +45,8 @@ func addJitter(d time.Duration) time.Duration { return d + rand.N(d/10) }
 
 // courier delivers the queue of one endpoint.
 type courier struct {
+	lastDelivery atomic.Pointer[time.Time]
+
 	Endpoint
 	outbox *Outbox
 	wake   chan struct{}
@@ -54,6 +57,13 @@ type courier struct {
 type state struct {
 	due, failures, failingSince int64
 	lastError, gone             string
+}
+
+func (s state) getFailingSince() time.Time {
+	if s.failures == 0 {
+		return time.Time{}
+	}
+	return store.Time(s.failingSince)
 }
 
 func (c *courier) readState(tx *store.Tx) (s state, err error) {
@@ -211,6 +221,7 @@ func (c *courier) report(r result, before state, dropped int64) {
 	o := c.outbox
 	o.givenUp.Add(dropped)
 	if r.err == nil {
+		c.lastDelivery.Store(new(time.Now()))
 		if o.delivered.Add(1); before.lastError != "" {
 			c.log.Info("webhook: delivery resumed")
 		}

@@ -101,7 +101,7 @@ func (d *Dispatcher) Remove(tx *store.Tx, name string) (err error) {
 func (d *Dispatcher) ReadStatus(tx *store.Tx, name string) (Status, error) {
 	c := courier{Endpoint: Endpoint{Name: d.cfg.Prefix + name}}
 	s, err := c.readState(tx)
-	status := Status{ID: name, Disabled: s.gone != "", LastError: s.lastError}
+	status := Status{ID: name, Disabled: s.gone != "", LastError: s.lastError, failingSince: s.getFailingSince()}
 	return status, errors.Join(err, tx.One(countEvents, []any{c.id()}, &status.Queued))
 }
 

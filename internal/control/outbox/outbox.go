@@ -286,6 +286,9 @@ type Status struct {
 	Disabled  bool
 	Queued    int64
 	LastError string // empty after a success
+
+	failingSince time.Time // zero unless an attempt is to be repeated
+	lastDelivery time.Time // by this process
 }
 
 // List returns the state of all endpoints.
@@ -294,7 +297,10 @@ func (o *Outbox) List(ctx context.Context) (list []Status, err error) {
 		list = nil
 		for _, c := range o.couriers {
 			s, err := c.readState(tx)
-			status := Status{ID: c.id(), Host: c.host(), Disabled: s.gone == c.hashURL(), LastError: s.lastError}
+			status := Status{ID: c.id(), Host: c.host(), Disabled: s.gone == c.hashURL(), LastError: s.lastError, failingSince: s.getFailingSince()}
+			if at := c.lastDelivery.Load(); at != nil {
+				status.lastDelivery = *at
+			}
 			if err := errors.Join(err, tx.One(countEvents, []any{c.id()}, &status.Queued)); err != nil {
 				return err
 			}

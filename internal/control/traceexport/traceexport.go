@@ -17,12 +17,13 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/net/egress"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
 const flushTimeout = 2 * time.Second
 
 // Start returns a tracer, and a task that flushes its spans when the task's context ends.
-func Start(cfg config.Tracing, version, node string, log *slog.Logger) (trace.Tracer, func(context.Context) error, error) {
+func Start(cfg config.Tracing, version, node string, dependencies *dependency.Set, log *slog.Logger) (trace.Tracer, func(context.Context) error, error) {
 	endpoint, err := url.Parse(cfg.Endpoint)
 	if err != nil {
 		return nil, nil, err
@@ -40,8 +41,9 @@ func Start(cfg config.Tracing, version, node string, log *slog.Logger) (trace.Tr
 	if err != nil {
 		return nil, nil, err
 	}
+	collector := dependencies.Track(dependency.Service{Name: "tracing.endpoint", Finding: dependency.Warning, Remedy: "check the collector, and tracing.headers"})
 	provider := sdk.NewTracerProvider(
-		sdk.WithBatcher(&loggingExporter{SpanExporter: exporter, log: log}),
+		sdk.WithBatcher(&loggingExporter{SpanExporter: exporter, log: log, collector: collector}),
 		sdk.WithSampler(sdk.ParentBased(sdk.TraceIDRatioBased(cfg.SampleRatio))),
 		sdk.WithResource(resource.NewSchemaless(
 			attribute.String("service.name", "sotto"), attribute.String("service.version", version), attribute.String("service.instance.id", node))),
@@ -61,18 +63,18 @@ func Start(cfg config.Tracing, version, node string, log *slog.Logger) (trace.Tr
 // global logger.
 type loggingExporter struct {
 	sdk.SpanExporter
-	log     *slog.Logger
-	failing bool
+	log       *slog.Logger
+	collector *dependency.Tracker
 }
 
 func (e *loggingExporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
 	err := e.SpanExporter.ExportSpans(ctx, spans)
-	switch {
-	case err != nil && !e.failing:
+	switch failing := e.collector.ReadStatus().Error != ""; {
+	case err != nil && !failing:
 		e.log.Warn("traces not exported; check tracing.endpoint", "err", err)
-	case err == nil && e.failing:
+	case err == nil && failing:
 		e.log.Info("trace export resumed")
 	}
-	e.failing = err != nil
+	e.collector.Record(err)
 	return nil
 }

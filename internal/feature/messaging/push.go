@@ -23,7 +23,7 @@ func openPush(m *Messaging, service *spaces.Config) (*push.Service, error) {
 	contact := cmp.Or(cfg.PushContact, m.cfg.Settings.Server.URL, push.DeriveContact(m.cfg.Certificate.Leaf().DNSNames, m.cfg.URL))
 	s, err := push.New(push.Config{
 		Database: service.Database, Secret: m.cfg.Seed.Derive("web push").Key(), Contact: contact,
-		Guard: guard, CheckLineage: m.cfg.Grants.Check, IsActive: m.hub.IsActive, Log: m.cfg.Log,
+		Guard: guard, CheckLineage: m.cfg.Grants.Check, IsActive: m.hub.IsActive, Log: m.cfg.Log, Dependencies: m.cfg.Dependencies,
 	})
 	if err != nil {
 		return nil, err

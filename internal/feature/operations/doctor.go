@@ -62,7 +62,7 @@ func Examine(cfg config.Config, dir string, e Examination) []doctor.Line {
 		examined.Services = services.Examine(dir)
 	}
 	examined.Backups = mergeBackupFailures(examineBackups(cfg.Backup, services.ListBackupStates(dir)))
-	lines := append(withACMECheck(examineMachine(examined, e.Port), cfg, dir), examineConnectors(e.Connectors)...)
+	lines := append(withACMECheck(withChainCheck(examineMachine(examined, e.Port), cfg.TLS), cfg, dir), examineConnectors(e.Connectors)...)
 	lines = append(lines, examineDatabaseTLS(cfg)...)
 	if examined.RunningPID != 0 {
 		lines = append(lines, examineProtections(examined.RunningPID, dir, e)...)
@@ -125,6 +125,23 @@ func mergeBackupFailures(backups []doctor.Backup) (merged []doctor.Backup) {
 		merged[i].Why += health.FormatAffected(names)
 	}
 	return merged
+}
+
+// withChainCheck reports a broken chain in place of a line that finds the certificate in order.
+func withChainCheck(lines []doctor.Line, files config.TLS) []doctor.Line {
+	at := slices.IndexFunc(lines, func(l doctor.Line) bool { return l.Check == "certificate" })
+	cert, err := tlscert.Load(tlscert.Files{Cert: files.CertFile, Key: files.KeyFile})
+	if at < 0 || err != nil { // there are no files, or that line has the error
+		return lines
+	}
+	p := tlscert.CheckChain(cert, time.Now())
+	if p == nil {
+		return lines
+	}
+	if lines[at].Status == doctor.OK {
+		lines = slices.Delete(lines, at, at+1)
+	}
+	return slices.Insert(lines, at, doctor.Line{Status: doctor.Warn, Check: "certificate", Found: p.Found, Do: p.Remedy})
 }
 
 // withACMECheck replaces the doctor's lines about the self-signed certificate if ACME is on, and

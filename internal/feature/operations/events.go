@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/periodic"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -40,6 +41,8 @@ type EventsConfig struct {
 	Metrics   *obs.Metrics
 
 	Applications outbox.Subscribers // get the events of their own rooms
+
+	Dependencies *dependency.Set
 }
 
 // Events passes what happens on a node to the activity log, the usage counters and the webhooks.

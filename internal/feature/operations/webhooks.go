@@ -49,6 +49,7 @@ func newWebhooks(cfg EventsConfig, announceStart bool) (*outbox.Outbox, error) {
 	}
 	s := outbox.New(outbox.Config{Store: cfg.Store, Endpoints: endpoints, Subscribers: cfg.Applications, Log: cfg.Log})
 	if s.HasEndpoints() {
+		cfg.Dependencies.AddSource(s.ListDependencies)
 		obs.Expose(cfg.Metrics, "sotto_webhooks", func() (webhook.Stats, error) { return s.Stats(), nil })
 	}
 	if announceStart {

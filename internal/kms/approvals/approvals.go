@@ -43,6 +43,8 @@ type Summary struct {
 	Archiving auditarchive.Stop `json:"archiving,omitzero"`
 	// Dependencies has the outside services of the KMS. See [Reader.ReadDependencies].
 	Dependencies []dependency.Status `json:"dependencies,omitempty"`
+	// Seal is set only by [Reader.ReadSeal].
+	Seal Seal `json:"seal,omitzero"`
 }
 
 // WithSummary returns a handler that answers a Reader, and passes other requests on.

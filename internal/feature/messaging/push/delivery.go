@@ -34,6 +34,7 @@ func (s *Service) attemptDelivery(ctx context.Context, d delivery) time.Duration
 		return 0
 	}
 	status, retryAfter, err := s.client.post(ctx, d)
+	s.vendors.recordOutcome(d.to.endpoint, status, err)
 	transient := err != nil || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
 	switch {
 	case ctx.Err() != nil:

@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
 const (
@@ -50,6 +51,8 @@ type Config struct {
 	IsActive func(account string) bool
 	Log      *slog.Logger
 
+	Dependencies *dependency.Set
+
 	Delay time.Duration    // before a batch and the first retry; default: one second
 	Now   func() time.Time // default: time.Now
 }
@@ -72,11 +75,12 @@ type notice struct {
 
 // Service stores subscriptions and notifies them. It is safe for concurrent use.
 type Service struct {
-	cfg    Config
-	client client
-	queue  *queue
-	bulk   *queue // apart, so that a message to the whole company does not delay all other spaces
-	wake   chan struct{}
+	cfg     Config
+	client  client
+	vendors vendorTrackers
+	queue   *queue
+	bulk    *queue // apart, so that a message to the whole company does not delay all other spaces
+	wake    chan struct{}
 
 	sent, failed, blocked, gone, dropped atomic.Int64
 	lastWarning                          atomic.Int64 // Unix time
@@ -99,7 +103,7 @@ func New(cfg Config) (*Service, error) {
 	cfg.Delay = cmp.Or(cfg.Delay, defaultDelay)
 	s := &Service{
 		cfg: cfg, client: client{identity, cfg.Guard.NewTransport()}, wake: make(chan struct{}, 1),
-		notices: map[string][]notice{}, signedOut: map[string]bool{},
+		notices: map[string][]notice{}, signedOut: map[string]bool{}, vendors: trackVendors(cfg.Dependencies),
 	}
 	s.queue, s.bulk = newQueue(s.attemptDelivery), newQueue(s.attemptDelivery)
 	return s, nil

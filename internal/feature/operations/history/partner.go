@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
@@ -138,4 +139,20 @@ func (h *History) GetSharing(ctx context.Context) (sharing adminops.QualityShari
 		sharing.LastError = refusal.Error()
 	}
 	return sharing, err
+}
+
+// ListDependencies is the dependency.Source of the partner.
+func (h *History) ListDependencies(ctx context.Context) ([]dependency.Status, error) {
+	settings := h.cfg.Settings()
+	if !settings.ShareQuality {
+		return nil, nil
+	}
+	var status outbox.Status
+	err := h.cfg.Database.View(ctx, func(tx *store.Tx) (err error) {
+		status, err = h.partner.queue.ReadStatus(tx, hashText(settings.PartnerURL))
+		return err
+	})
+	return []dependency.Status{status.Describe(dependency.Service{
+		Name: "history.partner_url", Finding: dependency.Warning, Remedy: "notify the partner, or stop sharing quality data",
+	})}, err
 }

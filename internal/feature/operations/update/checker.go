@@ -34,6 +34,8 @@ type check struct {
 	newest   time.Time    // the latest publication that was known
 	err      error
 	failures int // in a row
+
+	succeededAt time.Time
 }
 
 func (c *checker) getLast() check {
@@ -67,12 +69,12 @@ func (c *checker) checkFeed(ctx context.Context) (check, error) {
 		return check{}, err
 	}
 	last, url := c.getLast(), c.source.URL
-	next := check{at: time.Now(), newest: r.Published[url]}
+	next := check{at: time.Now(), succeededAt: time.Now(), newest: r.Published[url]}
 	switch next.feed, next.err = c.source.Fetch(ctx, next.newest); {
 	case ctx.Err() != nil:
 		return check{}, ctx.Err()
 	case next.err != nil:
-		next.feed, next.failures = last.feed, last.failures+1
+		next.feed, next.failures, next.succeededAt = last.feed, last.failures+1, last.succeededAt
 		c.failures.Add(1)
 		c.log.Warn("cannot check for a new version", "err", next.err)
 	case next.feed.Published.After(next.newest):

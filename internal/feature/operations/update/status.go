@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/format/oneline"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/version"
 )
 
@@ -95,13 +96,21 @@ func (u *Updater) listFindings(context.Context) (findings []health.Fault) {
 			Remedy: "correct the cause, and run `sotto ctl update install`; if the new version has migrated a database, its backups fail until then",
 		})
 	}
-	if last := u.checker.getLast(); last.failures > toleratedCheckFailures {
-		findings = append(findings, health.Fault{
-			Kind: health.UpdateCheckFailed, Subject: "update feed", Found: "new versions cannot be found",
-			Remedy: "`sotto ctl update check` shows the cause",
-		})
-	}
 	return findings
+}
+
+// ListDependencies is the dependency.Source of the feed.
+func (u *Updater) ListDependencies(context.Context) ([]dependency.Status, error) {
+	last := u.checker.getLast()
+	if last.at.IsZero() {
+		return nil, nil
+	}
+	outcomes := dependency.Outcomes{LastSuccess: last.succeededAt}
+	if last.failures > toleratedCheckFailures {
+		outcomes.Error = "new versions cannot be found: " + last.err.Error()
+	}
+	feed := dependency.Service{Name: "update feed", Finding: string(health.UpdateCheckFailed), Remedy: "`sotto ctl update check` shows the cause"}
+	return []dependency.Status{feed.Describe(outcomes, time.Now())}, nil
 }
 
 // Stats has the metrics of the update feed.

@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/signaling/auth"
 	"github.com/sotto-edge/sotto/internal/signaling/hostpin"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
@@ -53,6 +54,8 @@ type Config struct {
 	SendWebhook func(kind string, at time.Time, data any) error
 	Log         *slog.Logger
 	Metrics     *obs.Metrics
+
+	Dependencies *dependency.Set
 }
 
 // Phones connects SIP gateways to the meetings. It implements signaling.Telephony.
@@ -67,6 +70,7 @@ type Phones struct {
 	hub       *phonelink.Hub
 	gateways  gatewaySet // the hub's, and in a cluster those of the other nodes
 	verifier  hostpin.Verifier
+	trunks    *dependency.Group
 	clients   phoneline.Clients // nil without messaging
 	emergency *emergencyRelay   // nil without an identity service
 	// lastDatabase is that of the gateway that answered last, which shows that telephones are in use.
@@ -75,7 +79,7 @@ type Phones struct {
 
 // Open serves the gateways' link.
 func Open(cfg Config) *Phones {
-	p := &Phones{cfg: cfg, Token: phonelink.DeriveToken(cfg.Seed)}
+	p := &Phones{cfg: cfg, Token: phonelink.DeriveToken(cfg.Seed), trunks: cfg.Dependencies.NewGroup()}
 	p.hub = phonelink.NewHub(phonelink.HubConfig{Token: p.Token, Resolve: p.resolve, Receive: p.receiveEvent, Log: cfg.Log})
 	if p.gateways = p.hub; cfg.Routing != nil {
 		p.gateways = newClusterGateways(p.hub, cfg.Cluster, cfg.Routing)

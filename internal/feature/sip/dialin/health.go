@@ -2,14 +2,17 @@ package dialin
 
 import (
 	"context"
+	"errors"
 
 	"github.com/sotto-edge/sotto/internal/control/health"
 	sipapi "github.com/sotto-edge/sotto/internal/feature/sip/admin"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
-// reportGatewayProblems returns advice, not faults: a carrier's outage is no reason to restart or avoid a node.
+// reportGatewayProblems also tracks the trunks. Their failure is advice: a carrier's outage is no reason
+// to restart or avoid a node.
 func (p *Phones) reportGatewayProblems(ctx context.Context) (findings []health.Fault) {
-	reported := map[string]bool{}
+	trunks, failures := map[string]dependency.Service{}, map[string]error{}
 	for _, c := range p.hub.ListConnections() {
 		gateways, _ := fetchSIPList[sipapi.GatewayInfo](ctx, c.Admin, "gateways") // another check reports an outage
 		for _, g := range gateways {
@@ -20,17 +23,19 @@ func (p *Phones) reportGatewayProblems(ctx context.Context) (findings []health.F
 				})
 			}
 			for _, t := range g.Trunks {
-				if t.Error == "" || reported[t.Name] {
-					continue
-				}
-				reported[t.Name] = true
-				findings = append(findings, health.Fault{
-					Kind: health.TrunkFailing, Subject: t.Name, Grace: health.StartupGrace,
-					Found:  "the trunk is unreachable or not registered",
+				trunks[t.Name] = dependency.Service{
+					Name: "trunk " + t.Name, Finding: string(health.TrunkFailing), Grace: health.StartupGrace,
 					Remedy: "`sotto ctl sip status` shows the error; if the carrier ignores OPTIONS, set keepaliveSeconds=-1",
-				})
+				}
+				if t.Error != "" {
+					failures[t.Name] = errors.New("the trunk is unreachable or not registered: " + t.Error)
+				}
 			}
 		}
+	}
+	p.trunks.Replace(trunks)
+	for name := range trunks {
+		p.trunks.Find(name).Record(failures[name])
 	}
 	return findings
 }
