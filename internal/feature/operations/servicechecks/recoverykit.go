@@ -28,7 +28,7 @@ func NewKitSealCheck(dataDir string, usesKeyFile bool, kms *approvals.Reader) he
 		}
 		return []health.Fault{{
 			Kind: health.RecoveryKitOutdated, Subject: "seal key in the kit", Found: "the recovery kit cannot unseal new backups of the KMS, because the seal key has changed",
-			Remedy: "on this node, run `sotto recovery-kit --key-file FILE` with the old kit, and store the result; keep the old kit for the older backups",
+			Remedy: "on this node, run `sotto recovery-kit --key-file FILE` with the old kit, and store the result; older backups still need the old kit",
 		}}
 	}
 }
