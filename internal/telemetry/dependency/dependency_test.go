@@ -124,3 +124,17 @@ func TestLastAnswerOfSourceStands(t *testing.T) {
 		expectFailing(t, s, "it is gone", "")
 	})
 }
+
+func TestGroupFollowsItsList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := OpenSet(t.TempDir())
+		g := s.NewGroup()
+		g.Replace(map[string]Service{"a/1": {Name: "a"}, "b/1": {Name: "b"}})
+		g.Find("a/1").Record(errRefused)
+		g.Find("b/1").Record(errRefused)
+		time.Sleep(DefaultGrace)
+		g.Replace(map[string]Service{"a/2": {Name: "a"}})
+		g.Find("a/1").Record(nil)
+		expectFailing(t, s, "a is changed and b is removed", "a")
+	})
+}

@@ -118,15 +118,13 @@ func TestDirectoriesAndProvidersAreFindings(t *testing.T) {
 	})
 	oidc := addAndReadID("sso", "add", "Office", "--enabled", "--mail-domain", "office.example", "--issuer", issuer.URL, "--private-network", "--ca-file", roots, "--client-id", "sotto")
 
-	if f := awaitFinding(t, l.Node, health.DependencyWarning, "SAML metadata of Campus ("+saml+")"); !strings.Contains(f.Found, "expires on") {
-		t.Errorf("finding: %s", f)
-	}
+	awaitText(t, l.Node, "advice dependency_warning: SAML metadata of Campus .* expires on", true)
 	if f := awaitFinding(t, l.Node, health.DependencyFailing, "directory corp ("+directory+")"); !strings.Contains(f.Found, "leavers keep their access") {
 		t.Errorf("finding: %s", f)
 	}
 	awaitFinding(t, l.Node, health.DependencyFailing, "identity provider Office ("+oidc+")")
 	works.Store(true)
-	must.Get(l.Node.Ctl(must.Context(t), "directories", "delete", "corp", "--yes"))(t)
+	must.Get(l.Node.Ctl(must.Context(t), "directories", "delete", "corp"))(t)
 	must.Get(l.Node.Ctl(must.Context(t), "sso", "set", saml, "--no-enabled"))(t)
 	awaitText(t, l.Node, "dependency_", false)
 	if _, metrics := readAdminPath(t, l.Node, "/metrics"); !strings.Contains(metrics, `{dependency="identity provider Office (`+oidc+`)"} 1.`) {
@@ -195,10 +193,10 @@ func TestBrokenAndHalfFilledBucketsAreFindings(t *testing.T) {
 	if code, out, errs := lab.Run(t, "ctl", "--config", l.ConfigFile, "messaging", "check-files"); code != 1 || !strings.Contains(out, paths[1]) {
 		t.Errorf("check-files exits with %d: %s%s", code, out, errs)
 	}
-	awaitText(t, l.Node, "files directory", false)
+	awaitText(t, l.Node, ": files directory:", false)
 	copyBlob(paths[1])
 	must.Get(l.Node.Ctl(must.Context(t), "messaging", "check-files"))(t)
-	awaitFinding(t, l.Node, health.DependencyWarning, "files directory")
+	awaitText(t, l.Node, "advice dependency_warning: files directory", true)
 	must.Succeed(t, os.RemoveAll(dir))
 	awaitText(t, l.Node, "files directory|files in the bucket", false)
 
@@ -232,7 +230,7 @@ func TestNewSealKeyOutdatesRecoveryKit(t *testing.T) {
 		awaitText(t, l.Node, "recovery_kit_outdated", false)
 		must.Succeed(t, l.Stop())
 		file := datadir.KMSSealKey(kms)
-		code, out, errs := lab.Run(t, "kms", "reshare", "--data", kms, "--domain", l.Domain, "--new-seal-key", file+".new")
+		code, out, errs := lab.Run(t, "kms", "reshare", "--data", kms, "--domain", "localhost", "--new-seal-key", file+".new")
 		if code != 0 || !strings.Contains(out, "sotto recovery-kit") || !strings.Contains(out, "Older backups still need the old kit") {
 			t.Fatalf("reshare exits with %d: %s%s", code, out, errs)
 		}

@@ -1,6 +1,9 @@
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
 import { NameCell } from '../accounts/parts';
+import { fetchAlerts } from '../appliance/alerts';
+import type { Alert } from '../appliance/alerts';
+import { FindingText } from '../appliance/findingtext';
 import { account } from '../session';
 import {
   Badge, Button, Checkbox, DataTable, Details, Loaded, Notice, NumberField, PageHeader, TextArea, TextField,
@@ -55,8 +58,19 @@ function removeProvider({ id, name }: Provider): void {
   confirmAction({ title: t('removeTitle', { name }), message: t('removeMessage'), label: common('remove'), run: () => runCommand(account, 'remove-provider', { id }) });
 }
 
+function ProviderName({ provider: { name, url }, alerts }: { provider: Provider; alerts: readonly Alert[] }): VNode {
+  const alert = alerts.find(({ subject }) => subject === `DLP provider ${name}`);
+  return (
+    <>
+      <NameCell name={name} detail={url} />
+      {alert && <Notice tone={alert.severity === 'critical' ? 'danger' : 'warning'}><FindingText text={alert.message} /></Notice>}
+    </>
+  );
+}
+
 function Providers(): VNode {
   const query = useQuery(() => runCommand(account, 'list-providers', {}), [], 15_000);
+  const alerts = useQuery(fetchAlerts, [], 15_000);
   return (
     <>
       <PageHeader title={t('title')} description={t('description')}>
@@ -65,7 +79,7 @@ function Providers(): VNode {
       <Loaded query={query}>{(providers) => (
         <DataTable label={t('title')} rows={providers} rowKey={(row) => row.id} empty={t('empty')}
           columns={[
-            { header: common('name'), cell: (row) => <NameCell name={row.name} detail={row.url} /> },
+            { header: common('name'), cell: (row) => <ProviderName provider={row} alerts={alerts.data ?? []} /> },
             { header: t('mayDelete'), cell: (row) => common(row.mayDelete ? 'yes' : 'no') },
             { header: keys('requestedBy'), cell: (row) => row.asked },
             { header: keys('approvedBy'), cell: (row) => row.agreed || <Badge tone="warning">{keys('pending')}</Badge> },

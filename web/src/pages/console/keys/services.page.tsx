@@ -2,12 +2,13 @@
 
 import type { VNode } from 'preact';
 import { consoleText } from '../../../ui/text/console';
-import type { Admin } from '../api/schema';
+import { fetchAlerts } from '../appliance/alerts';
+import type { Alert } from '../appliance/alerts';
 import { FindingText } from '../appliance/findingtext';
-import { account, hasPermission } from '../session';
+import { account } from '../session';
 import {
   Button, Card, Checkbox, Details, Loaded, Notice, PageHeader, TextArea, TextField,
-  api, common, confirmAction, definePage, openDialog, showToast, useForm, useQuery,
+  common, confirmAction, definePage, openDialog, showToast, useForm, useQuery,
 } from '../ui';
 import { ApprovalRow } from './approval';
 import { runCommand } from './commands';
@@ -21,7 +22,6 @@ const keys = consoleText('keys/keys');
 const pollMs = 3000;
 const maxInputBytes = 4096;
 
-type Alert = Admin['NodeHealth']['alerts'][number];
 
 /** Returns the service's own text for a field, or else the one that services share. */
 function findText(group: 'field' | 'help', service: string, name: string): string | undefined {
@@ -110,10 +110,6 @@ function ServiceCard({ settings, state, alerts }: { settings: ServiceSettings; s
       </div>
     </Card>
   );
-}
-
-async function fetchAlerts(): Promise<Alert[]> {
-  return hasPermission('status:read') ? (await api.get('/admin/v1/health')).nodes.flatMap((node) => node.alerts) : [];
 }
 
 function Services(): VNode {
