@@ -151,8 +151,11 @@ func TestStandardEndpoint(t *testing.T) {
 		o = r.open(t, db, Endpoint{Name: "crm"}, "while disabled")
 		time.Sleep(time.Hour)
 		r.expect(t, "x.first")
-		if list, err := o.List(t.Context()); err != nil || !slices.Equal(list, []Status{{"crm", "hooks.example", true, 0, "status 410"}}) {
+		if list, err := o.List(t.Context()); err != nil || !slices.Equal(list, []Status{{ID: "crm", Host: "hooks.example", Disabled: true, LastError: "status 410"}}) {
 			t.Errorf("%+v, %v", list, err)
+		}
+		if statuses, err := o.ListDependencies(t.Context()); err != nil || !statuses[0].Failing {
+			t.Errorf("a disabled endpoint is no finding: %+v, %v", statuses, err)
 		}
 		r.respond(http.StatusOK, "")
 		if err := o.Enable(t.Context(), "crm"); err != nil {

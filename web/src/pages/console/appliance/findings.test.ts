@@ -36,7 +36,7 @@ test('every literal subject, finding and remedy of the health checks has a trans
   const sources = ['internal', 'cmd'].map((name) => new URL(`../../../../../${name}/`, import.meta.url)).flatMap((root) =>
     readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!_test)\.go$/.test(file)).map((file) => readFileSync(new URL(file, root), 'utf8')));
   const phrases = sources.filter((source) => /\b(Fault|dependency\.Service)\{/.test(source))
-    .flatMap((source) => [...source.matchAll(/\b(?:Found|Remedy): +("(?:\\.|[^"\\\n])*")/g)].map((match) => JSON.parse(match[1]!) as string));
+    .flatMap((source) => [...source.replace(/^\/\/.*/gm, '').matchAll(/\b(?:Found|Remedy): +("(?:\\.|[^"\\\n])*")/g)].map((match) => JSON.parse(match[1]!) as string));
   const subjects = sources.flatMap((source) => [...source.matchAll(/Kind: [\w.]+, Subject: "([^"]+)",/g)].map((match) => match[1]!));
   expect(subjects).toContain('disk');
   expect(subjects.filter((subject) => !t.has(subject) && !consoleText('appliance/health').has(`service.${subject}`))).toEqual([]);
