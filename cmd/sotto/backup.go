@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/control/trial"
 	"github.com/sotto-edge/sotto/internal/feature/backups"
+	"github.com/sotto-edge/sotto/internal/kms/sealkey"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -113,7 +114,7 @@ func (c recoveryKitCommand) Run(env environment) error {
 		return err
 	}
 	exposure.Warn(env.Err, "the recovery kit", exposure.Stdout)
-	if err := kitrecord.Write(node.Core.Dir, kit, exposure.IsOnDisk(c.KeyFile, exposure.Stdout)); err != nil {
+	if err := kitrecord.Write(node.Core.Dir, kit, sealkey.Identify(kit.SealKey), exposure.IsOnDisk(c.KeyFile, exposure.Stdout)); err != nil {
 		fmt.Fprintln(env.Err, "warning:", err)
 	}
 	return nil

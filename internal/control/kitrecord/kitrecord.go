@@ -20,7 +20,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/format/recoverykit"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
-	"github.com/sotto-edge/sotto/kms/seal"
 )
 
 const fileName = "kit-record.json"
@@ -88,14 +87,11 @@ func SelectDestination(to []string) string {
 }
 
 // Write records a kit as the owner of the data directory, and whether it has been on the disk. It is
-// for commands; see supervisor.AsOwner.
-func Write(dataDir string, kit recoverykit.Kit, exposed bool) error {
+// for commands; see supervisor.AsOwner. sealID is sealkey.Identify of the kit's seal key.
+func Write(dataDir string, kit recoverykit.Kit, sealID string, exposed bool) error {
 	r := record{Destination: kit.Destination, Credentials: hashCredentials(kit.Credentials), Seal: NoSeal}
-	if key, err := seal.ParseKeyFile([]byte(kit.SealKey)); err == nil {
-		r.Seal = key.ID()
-		_ = key.Close() // it only zeroizes
-	} else if kit.SealKey != "" {
-		r.Seal = ""
+	if kit.SealKey != "" {
+		r.Seal = sealID
 	}
 	if key, err := age.ParseX25519Identity(kit.BackupKey); err == nil {
 		r.Recipient = key.Recipient().String()

@@ -27,7 +27,7 @@ func TestChangesOutdateTheKit(t *testing.T) {
 		{bucket, bucket, public, "id:new", "earlier credentials"},
 		{"/a", "/a", "other", "", "cannot decrypt"},
 	} {
-		must.Succeed(t, Write(dir, recoverykit.Kit{Destination: c.inKit, Credentials: "id:secret", BackupKey: key.String()}, false))
+		must.Succeed(t, Write(dir, recoverykit.Kit{Destination: c.inKit, Credentials: "id:secret", BackupKey: key.String()}, "", false))
 		err := Check(dir, config.Backup{To: strings.Fields(c.to), Keys: strings.Fields(c.keys), BucketCredentials: c.credentials})
 		if !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v: %v", c, err)
@@ -39,7 +39,7 @@ func TestExposedKitsAreRemembered(t *testing.T) {
 	dir := t.TempDir()
 	write := func(exposed bool) string {
 		key := must.Get(age.GenerateX25519Identity())(t)
-		must.Succeed(t, Write(dir, recoverykit.Kit{BackupKey: key.String()}, exposed))
+		must.Succeed(t, Write(dir, recoverykit.Kit{BackupKey: key.String()}, "", exposed))
 		return key.Recipient().String()
 	}
 	if write(false); len(ListExposed(dir)) > 0 {

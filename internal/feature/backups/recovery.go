@@ -148,7 +148,7 @@ func (c RecoverConfig) restoreNode(ctx context.Context, managed bool, out io.Wri
 		fmt.Fprintf(out, "warning: %s was created on the root file system. If it belongs on another disk, "+
 			"stop Sotto, delete the restored data, mount the disk and repeat the command\n", node.Core.Dir)
 	}
-	if err := errors.Join(datamarker.Write(c.ConfigFile, node.Core.Dir), kitrecord.Write(node.Core.Dir, c.kit, exposure.IsOnDisk(c.kitFile))); err != nil {
+	if err := errors.Join(datamarker.Write(c.ConfigFile, node.Core.Dir), kitrecord.Write(node.Core.Dir, c.kit, sealkey.Identify(c.kit.SealKey), exposure.IsOnDisk(c.kitFile))); err != nil {
 		fmt.Fprintf(out, "warning: %v\n", err)
 	}
 	if err := c.adoptNodeName(node, out); err != nil {

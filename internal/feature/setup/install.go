@@ -261,7 +261,7 @@ func (in installer) deliverKit(context.Context) error {
 		}
 	}
 	file, exposed := cmp.Or(p.KitFile, exposure.Stdout), p.state.Exposed
-	if err := kitrecord.Write(p.dataDir, kit, exposed); err != nil {
+	if err := kitrecord.Write(p.dataDir, kit, sealkey.Identify(kit.SealKey), exposed); err != nil {
 		return err
 	}
 	if p.KitFile == "" {
@@ -278,7 +278,7 @@ func (in installer) deliverKit(context.Context) error {
 		fmt.Fprintf(p.Stderr, "warning: an earlier run has written secrets of this kit to the disk unencrypted; %s\n", replaceKitAdvice)
 	}
 	if exposure.IsOnDisk(file) {
-		if err := kitrecord.Write(p.dataDir, kit, true); err != nil {
+		if err := kitrecord.Write(p.dataDir, kit, sealkey.Identify(kit.SealKey), true); err != nil {
 			fmt.Fprintln(p.Stderr, "warning:", err) // the kit must not be delivered twice
 		}
 	}

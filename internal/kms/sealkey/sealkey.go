@@ -72,6 +72,16 @@ func Open(file, dataDir string) (seal.Keeper, error) {
 	return seal.ParseKeyFile(key)
 }
 
+// Identify returns the seal.Keeper.ID of the text of a key, or "" if it is none.
+func Identify(text string) string {
+	key, err := seal.ParseKeyFile([]byte(text))
+	if err != nil {
+		return ""
+	}
+	defer key.Close()
+	return key.ID()
+}
+
 // Read returns the text of the key. The error wraps fs.ErrNotExist only if there is neither a file
 // nor a credential.
 func Read(file string) ([]byte, error) {
