@@ -40,7 +40,7 @@ type metrics map[string]*metric
 
 var (
 	// variableLabel matches labels whose values depend on the installation.
-	variableLabel = regexp.MustCompile(`\b(version|shard|place|engine|by)="[^"]*"`)
+	variableLabel = regexp.MustCompile(`\b(version|shard|place|engine|by|dependency)="[^"]*"`)
 	labelName     = regexp.MustCompile(`(\w+)=`)
 	optional      = regexp.MustCompile(`sotto_(turn_kernel|turn_guard|cluster|cascade)|task="(node_certificate_renewal|shared_state_purge)"`)
 	metricName    = regexp.MustCompile(`^sotto_[a-z0-9_]+$`)
@@ -105,6 +105,7 @@ func scrapeMetrics(t *testing.T, binary string) (all metrics, complete bool) {
 		receiver.URL, key.Recipient(), shared)})
 	must.WaitFor(t, "the metrics of the inbound service", func() bool { return strings.Contains(s.admin.get(t, "/metrics"), "sotto_inbound_") })
 	must.WaitFor(t, "the metrics of the captions connector", func() bool { return strings.Contains(s.admin.get(t, "/metrics"), "sotto_captions_") })
+	must.WaitFor(t, "the first health check", func() bool { return strings.Contains(s.admin.get(t, "/metrics"), "sotto_dependency_") })
 	all = metrics{}
 	all.add("serve", s.admin.get(t, "/metrics"))
 	all.add("kms", s.kms.get(t, "/metrics"))
