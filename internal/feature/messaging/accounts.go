@@ -26,6 +26,7 @@ type accounts struct {
 	directory *leaver.Directory
 	peerURLs  map[string]string // by domain
 	holds     retention.Holds
+	guests    *heldGuests
 
 	// Set by start.
 	leavers    spaces.Leavers
@@ -37,7 +38,7 @@ type accounts struct {
 }
 
 func newAccounts(cfg Config) *accounts {
-	return &accounts{directory: leaver.NewDirectory(cfg.Accounts), peerURLs: listPeers(cfg.Settings), holds: retention.Holds{Database: cfg.Database}}
+	return &accounts{directory: leaver.NewDirectory(cfg.Accounts), peerURLs: listPeers(cfg.Settings), holds: retention.Holds{Database: cfg.Database}, guests: newHeldGuests(cfg)}
 }
 
 // start registers the operations and tasks.
@@ -50,6 +51,7 @@ func (a *accounts) start(m *Messaging, service spaces.Spaces, peers *federation.
 		m.AddTask("messaging guests", func(ctx context.Context) error {
 			return peers.FollowAccounts(ctx, a.leavers, a.directory.Statuses.LeaversChanged)
 		})
+		m.AddTask("held guests", a.guests.run)
 	}
 	// It finds the bots that are transferred to a held account.
 	job := &periodic.Job{Name: "held_bots", Interval: time.Minute, FirstDelay: 10 * time.Second, Do: a.coverBots, OnError: func(err error) {
@@ -88,6 +90,7 @@ func (a *accounts) guardMembers(ctx context.Context, actor, space string, added 
 			return wire.Errorf(wire.CodeAccountGone, "%v: %s", leaver.ErrInactive, account)
 		}
 	}
+	_ = a.guests.keepNames(ctx, names) // for a later hold; one that applies now has it repeated
 	if len(names) > 0 {
 		if err := a.coverNewBots(ctx, append(names, actor)); err != nil {
 			return err
@@ -155,6 +158,9 @@ func (a *accounts) placeHold(ctx context.Context, officer, name string, scope wi
 	hold, err := a.holds.Place(ctx, officer, name, scope)
 	if err == nil && len(scope.Accounts) > 0 {
 		err = a.coverBots(ctx)
+	}
+	if err == nil {
+		a.guests.coverNewHold(ctx)
 	}
 	return hold, err
 }

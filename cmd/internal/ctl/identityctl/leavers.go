@@ -11,7 +11,7 @@ import (
 )
 
 type usersForget struct {
-	ID    string `arg:"" help:"ID of a deleted account."`
+	ID    string `arg:"" help:"ID of a deleted account, or USER@DOMAIN of a guest."`
 	Force bool   `help:"Do not ask the appliance whether a legal hold covers the account."`
 }
 

@@ -42,12 +42,17 @@ func findCustodian(tx *store.Tx, id string) (core.Account, error) {
 }
 
 type eraseNameIn struct {
-	route.IDPath
-	Force bool `query:"force" doc:"Do not check for a legal hold. Only on the operator socket."`
+	ID    string `path:"id" maxLength:"320" pattern:"^[a-z0-9_]{1,64}(@[a-z0-9.-]+)?$" doc:"With @DOMAIN for a guest."`
+	Force bool   `query:"force" doc:"Do not check for a legal hold. Only on the operator socket."`
 }
 
-func findRemoved(tx *store.Tx, c *core.Caller, id string) (core.Account, error) {
+// findErasable returns a deleted account, or only the organization that keeps the name of a guest.
+func (d *Service) findErasable(tx *store.Tx, c *core.Caller, id string) (core.Account, error) {
 	a, err := core.QueryOne(tx, getRemoved, core.ScanAccount, id)
+	if errors.Is(err, store.ErrNone) {
+		a.Organisation = d.core.Name
+		_, err = core.QueryOne(tx, getGuest, scanGuest, id)
+	}
 	if _, foreign := c.ResolveScope(a.Organisation); errors.Is(err, store.ErrNone) || foreign != nil {
 		err = core.NotFound("deleted account")
 	}
@@ -59,7 +64,7 @@ func (d *Service) checkErasure(ctx context.Context, in *eraseNameIn) error {
 	c := core.CallerOf(ctx)
 	err := d.core.View(ctx, func(tx *store.Tx) (err error) {
 		if err = c.Reauthorize(tx, policy.Discovery); err == nil {
-			_, err = findRemoved(tx, c, in.ID)
+			_, err = d.findErasable(tx, c, in.ID)
 		}
 		return err
 	})
@@ -79,9 +84,12 @@ func (d *Service) eraseName(ctx context.Context, in *eraseNameIn) error {
 		return d.core.ReportError(ctx, err)
 	}
 	return d.core.UpdateAsCaller(ctx, policy.Discovery, func(tx *store.Tx, c *core.Caller) (core.Entry, error) {
-		a, err := findRemoved(tx, c, in.ID)
+		a, err := d.findErasable(tx, c, in.ID)
 		if err == nil {
 			err = accounts.EraseName(tx, in.ID)
+		}
+		if err == nil {
+			_, err = tx.Exec(deleteGuest, in.ID)
 		}
 		return c.NewEntry("account.forget", a.Organisation, in.ID), err
 	})
@@ -92,9 +100,9 @@ func (d *Service) eraseName(ctx context.Context, in *eraseNameIn) error {
 func (d *Service) registerCustodians(api huma.API) {
 	holdChecker{d.core}.register(api)
 	officer := route.Needs{Level: route.SignedIn, Right: policy.Discovery}
-	huma.Register(api, route.Describe("forget-custodian", http.MethodDelete, "/v1/custodians/{id}", "Erase the name and address of a deleted account (compliance officers)", route.Needs{Level: route.SignedInOrOperator}, 204, 403, 404, 409),
+	huma.Register(api, route.Describe("forget-custodian", http.MethodDelete, "/v1/custodians/{id}", "Erase the name and address of a deleted account or a guest (compliance officers)", route.Needs{Level: route.SignedInOrOperator}, 204, 403, 404, 409),
 		func(ctx context.Context, in *eraseNameIn) (*route.Empty, error) { return nil, d.eraseName(ctx, in) })
-	huma.Register(api, route.Describe("search-custodians", http.MethodGet, "/v1/custodians", "Find active, disabled and deleted accounts (compliance officers)", officer, 200, 400),
+	huma.Register(api, route.Describe("search-custodians", http.MethodGet, "/v1/custodians", "Find active, disabled and deleted accounts, and guests (compliance officers)", officer, 200, 400),
 		func(ctx context.Context, in *struct {
 			Search string `query:"search" maxLength:"254" doc:"Words of a name or email address, or parts of them."`
 			Limit  int    `query:"limit" minimum:"1" maximum:"100" default:"20"`
@@ -103,9 +111,13 @@ func (d *Service) registerCustodians(api huma.API) {
 			if !input.IsStorable(in.Search) {
 				return nil, problem.New(http.StatusBadRequest, "search must be UTF-8 text", "")
 			}
-			q := search.ParseQuery(in.Search)
-			return route.Respond(d.read(ctx, func(tx *store.Tx) ([]core.Account, error) {
-				return search.NewAccountSource(searchCustodians).ListBest(tx, q, in.Limit, core.CallerOf(ctx).Account.Organisation, q.Pattern, q.Pattern)
-			}))
+			q, organisation := search.ParseQuery(in.Search), core.CallerOf(ctx).Account.Organisation
+			found, err := d.read(ctx, func(tx *store.Tx) ([]core.Account, error) {
+				return search.NewAccountSource(searchCustodians).ListBest(tx, q, in.Limit, organisation, q.Pattern, q.Pattern)
+			})
+			if err == nil && organisation == d.core.Name {
+				found, err = d.addGuestMatches(ctx, found, in.Search, in.Limit)
+			}
+			return route.Respond(found, err)
 		})
 }

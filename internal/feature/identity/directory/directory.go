@@ -55,6 +55,7 @@ func (d *Service) Register(api huma.API) {
 	member := route.Needs{Level: route.SignedIn}
 	d.registerPeerQuery(api)
 	d.registerCustodians(api)
+	d.registerHeldGuests(api)
 
 	huma.Register(api, route.Describe("search-directory", http.MethodGet, "/v1/directory", "Find active accounts of your organisation", member, 200),
 		func(ctx context.Context, in *directorySearch) (*route.Body[wire.Directory], error) {
@@ -89,10 +90,16 @@ func (d *Service) search(ctx context.Context, organisation, text string, limit, 
 	})
 }
 
+// isOfficer reports whether the caller is a compliance officer in person.
+func isOfficer(ctx context.Context) bool {
+	c := core.CallerOf(ctx)
+	return c.Roles().May(policy.Discovery) && !c.Device.IsIntegration()
+}
+
 // lookUp includes disabled accounts, whose messages still need a name.
 func (d *Service) lookUp(ctx context.Context, organisation string, ids []string) (wire.Directory, error) {
 	find := core.FindAccount
-	if c := core.CallerOf(ctx); c.Roles().May(policy.Discovery) && !c.Device.IsIntegration() {
+	if isOfficer(ctx) {
 		find = findCustodian
 	}
 	return d.read(ctx, func(tx *store.Tx) (found []core.Account, err error) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/core"
 	"github.com/sotto-edge/sotto/internal/feature/identity/input"
 	"github.com/sotto-edge/sotto/internal/feature/identity/route"
+	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -73,7 +73,7 @@ func (d *Service) searchEverywhere(ctx context.Context, organisation, text strin
 	if err != nil || invalid != nil || peer == "" || offset > 0 {
 		return out, err
 	}
-	found, err := d.askPeer(ctx, wire.PeerQuery{To: peer, Email: email})
+	found, err := d.resolveGuests(ctx, wire.PeerQuery{To: peer, Email: email})
 	if len(out.Entries) > 0 {
 		err = nil // an unreachable peer must not hide local accounts
 	}
@@ -81,26 +81,20 @@ func (d *Service) searchEverywhere(ctx context.Context, organisation, text strin
 	if len(out.Entries) > 0 && out.Entries[0].Email == email {
 		at = 1
 	}
-	out.Entries = slices.Insert(out.Entries, at, found[:min(len(found), 1)]...)
+	out.Entries = slices.Insert(out.Entries, at, found...)
 	out.Entries = out.Entries[:min(len(out.Entries), limit)]
 	return out, err
 }
 
-// lookUpEverywhere also resolves IDs of the form USER@DOMAIN at the peers.
+// lookUpEverywhere also resolves the accounts of present and former peers, which have the form USER@DOMAIN.
 func (d *Service) lookUpEverywhere(ctx context.Context, organisation string, ids []string) (wire.Directory, error) {
 	out, err := d.lookUp(ctx, organisation, ids)
-	byPeer := map[string][]string{}
-	for _, account := range ids {
-		if id, domain, foreign := strings.Cut(account, "@"); foreign && domain != "" && d.findPeer(organisation, domain) == domain {
-			byPeer[domain] = append(byPeer[domain], id)
-		}
-	}
-	for peer, ids := range byPeer {
-		if err != nil {
+	for domain, ids := range groupByDomain(ids) {
+		if err != nil || organisation != d.core.Name {
 			break
 		}
 		var found []wire.DirectoryEntry
-		found, err = d.askPeer(ctx, wire.PeerQuery{To: peer, IDs: ids})
+		found, err = d.lookUpGuests(ctx, domain, ids)
 		out.Entries = append(out.Entries, found...)
 	}
 	return out, err
@@ -120,8 +114,8 @@ func (d *Service) askPeer(ctx context.Context, query wire.PeerQuery) (entries []
 		if badOrganization != nil {
 			organization = query.To
 		}
-		requested := query.Email != "" && email == query.Email || slices.Contains(query.IDs, e.ID)
-		if requested && errors.Join(badEmail, badName) == nil && e.ID != "" && !strings.Contains(e.ID, "@") {
+		requested := query.Email != "" && email == query.Email && len(entries) == 0 || slices.Contains(query.IDs, e.ID)
+		if requested && errors.Join(badEmail, badName) == nil && issuer.IsAccountID(e.ID) {
 			entries = append(entries, wire.DirectoryEntry{ID: e.ID, Name: name, Email: email, Domain: query.To, Organization: organization})
 		}
 	}

@@ -25,7 +25,7 @@ var (
 	findSpace      = Domain.Query(`SELECT id FROM msg_space WHERE domain = ? AND id = ?`)
 	checkHeld      = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_hold_subject WHERE domain = ? AND subject = ?)
 		OR EXISTS (SELECT 1 FROM msg_hold_subject h JOIN msg_member m ON m.account = h.subject WHERE h.domain = ? AND m.space = ?)`)
-	checkUserHeld  = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_hold_subject WHERE subject = CAST(? AS TEXT) || domain)`)
+	checkUserHeld  = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_hold_subject WHERE subject = CAST(? AS TEXT) || domain OR subject = ?)`)
 	listDepartures = Domain.Query(`SELECT m.space, m.accounts FROM msg_message m JOIN msg_space s ON s.id = m.space WHERE m.kind = 'left' AND s.domain = ?`)
 )
 
@@ -36,9 +36,9 @@ func IsHeld(tx *store.Tx, space wire.Space) (held bool, err error) {
 }
 
 // IsUserHeld reports whether the organization of the user with this ID has placed a legal hold on
-// the user's account.
+// the user's account. For a guest, which is named USER@DOMAIN, any organization's hold counts.
 func IsUserHeld(tx *store.Tx, user string) (held bool, err error) {
-	err = tx.One(checkUserHeld, []any{user + "@"}, &held)
+	err = tx.One(checkUserHeld, []any{user + "@", user}, &held)
 	return held, err
 }
 
@@ -170,6 +170,24 @@ func (h Holds) findFormerSpaces(ctx context.Context, domain string, accounts []s
 	})
 	slices.Sort(ids)
 	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return id == "" }), err
+}
+
+const heldSpaces = `(SELECT subject FROM msg_hold_subject UNION SELECT m.space FROM msg_hold_subject h JOIN msg_member m ON m.account = h.subject)`
+
+// Each row has one or more accounts, or the ID of a space.
+var listCovered = Domain.Query(`SELECT subject FROM msg_hold_subject UNION SELECT account FROM msg_member WHERE space IN ` + heldSpaces + `
+	UNION SELECT sender || ' ' || accounts FROM msg_message WHERE space IN ` + heldSpaces)
+
+// ListCoveredAccounts returns the held accounts, and all that the members and messages of held spaces
+// name. It reads all those messages.
+func (h Holds) ListCoveredAccounts(ctx context.Context) (accounts []string, err error) {
+	err = h.Database.View(ctx, func(tx *store.Tx) error {
+		rows, err := store.All(tx, listCovered, nil, scanValue[string])
+		accounts = strings.Fields(strings.Join(rows, " "))
+		return err
+	})
+	slices.Sort(accounts)
+	return slices.DeleteFunc(slices.Compact(accounts), func(name string) bool { return !wire.IsAccountWithID(name) }), err
 }
 
 // Release ends a hold. The next sweep deletes what only this hold has kept.
