@@ -45,6 +45,9 @@ type Config struct {
 	Domain string
 	// Roots holds the CA certificates trusted for Domain. If nil, the system roots are used.
 	Roots *x509.CertPool
+	// LoadRoots, if set, replaces Roots. It is called whenever the KMS presents its certificate, so a
+	// long-running client can follow a replacement.
+	LoadRoots func() (*x509.CertPool, error)
 	// Dial opens a connection to the KMS: link.Socket on a WebSocket to wss://HOST/kms/DOMAIN, or
 	// link.Stream on its Unix socket.
 	Dial func(context.Context) (Conn, error)

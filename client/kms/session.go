@@ -74,7 +74,13 @@ func (c *Client) dialSession(ctx context.Context) (_ *session, err error) {
 		}
 	}()
 	if c.peer == nil || !c.cfg.Now().Before(c.peer.Until()) {
-		if c.peer, err = chanclient.FetchPeer(ctx, conn, channel.Trust{Domain: c.cfg.Domain, Roots: c.cfg.Roots}, c.cfg.Now); err != nil {
+		trust := channel.Trust{Domain: c.cfg.Domain, Roots: c.cfg.Roots}
+		if c.cfg.LoadRoots != nil {
+			if trust.Roots, err = c.cfg.LoadRoots(); err != nil {
+				return nil, fmt.Errorf("load roots: %w", err)
+			}
+		}
+		if c.peer, err = chanclient.FetchPeer(ctx, conn, trust, c.cfg.Now); err != nil {
 			return nil, err
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/net/peerclient"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/known"
 	"github.com/sotto-edge/sotto/kms/link"
@@ -29,9 +30,10 @@ import (
 
 const (
 	// peerQueryLabel separates the signature of a query from all others of the same key.
-	peerQueryLabel   = "sotto directory query 1\x00"
-	peerQueryTimeout = 5 * time.Second
-	maxClockSkew     = 5 * time.Minute
+	peerQueryLabel    = "sotto directory query 1\x00"
+	peerQueryTimeout  = 5 * time.Second
+	peerProbeInterval = 30 * time.Second
+	maxClockSkew      = 5 * time.Minute
 
 	// What one peer may ask of one instance. Searches are limited more, because they can enumerate
 	// addresses.
@@ -53,8 +55,8 @@ type directoryPeer struct {
 	searches, lookups *rate.Limiter
 }
 
-// openPeers creates a client for each peer. The clients connect on first use.
-func (c Config) openPeers(certs known.Config) (_ identity.Peers, closePeers func() error, err error) {
+// openPeers creates a client for each peer. It probes each with an empty query.
+func (c Config) openPeers(certs known.Config, dependencies *dependency.Set) (_ identity.Peers, closePeers func() error, err error) {
 	if len(c.Peers) == 0 {
 		return nil, func() error { return nil }, nil
 	}
@@ -83,6 +85,16 @@ func (c Config) openPeers(certs known.Config) (_ identity.Peers, closePeers func
 		d.peers[domain] = directoryPeer{
 			&client.Sealed{Domain: domain, Roots: roots, Dial: dial}, rate.NewLimiter(searchesPerSecond, searchBurst), rate.NewLimiter(lookupsPerSecond, lookupBurst),
 		}
+	}
+	for domain := range c.Peers {
+		dependencies.Track(dependency.Service{
+			Name: "identity service of the peer " + domain, ProbeInterval: peerProbeInterval,
+			Remedy: "check the link; if either identity service has a new certificate, add it to the other side's kms.peer_roots_file and restart that side",
+			Probe: func(ctx context.Context) error {
+				_, err := d.Ask(ctx, wire.PeerQuery{To: domain})
+				return err
+			},
+		})
 	}
 	return d, d.close, nil
 }

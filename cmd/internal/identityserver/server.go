@@ -117,7 +117,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	}
 	p.OnClose(database.Close)
 	certs := known.Config{Service: channel.ServiceIdentity, Dir: c.Data, Domain: c.Domain, CertFile: c.Endpoint.Cert, KeyFile: c.Endpoint.Key}
-	peers, closePeers, err := c.openPeers(certs)
+	peers, closePeers, err := c.openPeers(certs, p.Dependencies)
 	if err != nil {
 		return err
 	}

@@ -10,11 +10,13 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/coder/websocket"
 
 	client "github.com/sotto-edge/sotto/client/kms"
 	"github.com/sotto-edge/sotto/internal/net/peerclient"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms"
 	"github.com/sotto-edge/sotto/kms/abroad"
 	"github.com/sotto-edge/sotto/kms/audit"
@@ -25,14 +27,17 @@ import (
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
+const peerProbeInterval = 30 * time.Second
+
 // federation holds the clients of other organisations' KMSes. Abroad is nil if there are none.
 type federation struct {
 	*abroad.Abroad
 	clients []*client.Client
 }
 
-// openFederation creates a client for each peer. The clients connect on first use.
-func (c Config) openFederation(keys *keyring.Keyring, certs known.Config, roots *x509.CertPool, log *slog.Logger) (*federation, error) {
+// openFederation creates a client for each peer. It probes each, because a replaced
+// certificate would otherwise show only when a user needs a key.
+func (c Config) openFederation(keys *keyring.Keyring, certs known.Config, roots *x509.CertPool, dependencies *dependency.Set, log *slog.Logger) (*federation, error) {
 	if len(c.Peers) == 0 {
 		return &federation{}, nil
 	}
@@ -61,6 +66,12 @@ func (c Config) openFederation(keys *keyring.Keyring, certs known.Config, roots 
 			return nil, fmt.Errorf("kms: peer %s: %w", domain, err)
 		}
 		out.clients, holders[domain] = append(out.clients, peer), peer
+		if domain != c.Domain { // several installations can use one list
+			dependencies.Track(dependency.Service{
+				Name: "KMS of the peer " + domain, Probe: peer.Ping, ProbeInterval: peerProbeInterval,
+				Remedy: "check the link; if either KMS has a new certificate, add it to the other side's kms.peer_roots_file and restart that side",
+			})
+		}
 	}
 	out.Abroad, err = abroad.New(abroad.Config{Holders: holders, Log: log, Journal: func(ctx context.Context, caller wire.Caller, object wire.URI, refused string) error {
 		outcome := audit.Done

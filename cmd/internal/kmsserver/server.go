@@ -191,7 +191,7 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		return err
 	}
 	auditLog := access.NewAuditLog(keys, c.Domain, func() bool { sealed, _ := barrier.Sealed(); return sealed }, log)
-	peers, err := c.openFederation(keys, certs, peerRoots, log)
+	peers, err := c.openFederation(keys, certs, peerRoots, p.Dependencies, log)
 	if err != nil {
 		return err
 	}

@@ -223,7 +223,8 @@ func (a *Account) openClient(ctx context.Context, dial Dialer) (_ *kms.Client, e
 	case dial == nil:
 		err = kmstrust.ErrNoKMS
 	default:
-		cfg.Roots, err = a.cfg.Roots()
+		cfg.LoadRoots = a.cfg.Roots
+		_, err = a.cfg.Roots() // reports a missing file before anything is dialed
 	}
 	if err != nil {
 		return nil, err

@@ -40,7 +40,7 @@ func openFederation(m *Messaging, service *spaces.Config) (*federation.Service, 
 	s := federation.New(federation.Config{
 		Domain: m.cfg.Settings.KMS.Domain, Peers: peers, Key: ed25519.NewKeyFromSeed(key[:]), Transport: transport, Database: service.Database,
 		Clients: m.hub, Policy: m.policy.contacts, CheckTransfer: m.files.CheckForeignTransfer, RestrictWhiteboard: m.cfg.restrictWhiteboard, Log: m.cfg.Log,
-		LookUpAccounts: m.accounts.directory.LookUp,
+		LookUpAccounts: m.accounts.directory.LookUp, Dependencies: m.cfg.Dependencies,
 	})
 	service.Publishers, service.CheckMember = append(service.Publishers, s), federation.GuardSpaceIDs(service.CheckMember)
 	obs.Expose(m.cfg.Metrics, "sotto_messaging_federation", func() (federation.Stats, error) { return s.Stats(), nil })

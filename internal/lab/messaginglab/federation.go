@@ -31,25 +31,8 @@ func (l *Lab) Email(name string) string {
 // Federate makes installations from StartOrganization each other's peers, as docs/administer/federation.md
 // describes, and restarts them. Their contact policies still block each other.
 func Federate(ctx context.Context, labs ...*Lab) error {
-	var (
-		roots []byte
-		peers []string
-	)
-	for _, l := range labs {
-		for _, file := range []string{"kms/certificate.pem", "identity/certificate.pem", "tls/cert.pem"} {
-			text, err := os.ReadFile(filepath.Join(l.DataDir, file))
-			if err != nil {
-				return err
-			}
-			roots = append(roots, text...)
-		}
-		peers = append(peers, fmt.Sprintf("%q", l.Domain+"="+strings.Replace(l.URL, "https", "wss", 1)))
-	}
 	for i, l := range labs {
-		rootsFile := filepath.Join(l.lab.Dir, "peers.pem")
-		others := slices.Concat(peers[:i], peers[i+1:])
-		toml := fmt.Sprintf("kms = {peers = [%s], peer_roots_file = %q}\nmessaging.federation = true", strings.Join(others, ", "), rootsFile)
-		if err := errors.Join(l.Stop(), os.WriteFile(rootsFile, roots, 0o644), l.Configure(toml)); err != nil {
+		if err := errors.Join(l.Stop(), l.TrustPeers(slices.Concat(labs[:i], labs[i+1:])...)); err != nil {
 			return err
 		}
 		if err := l.Restart(ctx); err != nil {
@@ -57,4 +40,26 @@ func Federate(ctx context.Context, labs ...*Lab) error {
 		}
 	}
 	return nil
+}
+
+// TrustPeers configures other installations as the peers, with their present certificates. It takes
+// effect at the next start.
+func (l *Lab) TrustPeers(others ...*Lab) error {
+	var (
+		roots []byte
+		peers []string
+	)
+	for _, other := range others {
+		for _, file := range []string{"kms/certificate.pem", "identity/certificate.pem", "tls/cert.pem"} {
+			text, err := os.ReadFile(filepath.Join(other.DataDir, file))
+			if err != nil {
+				return err
+			}
+			roots = append(roots, text...)
+		}
+		peers = append(peers, fmt.Sprintf("%q", other.Domain+"="+strings.Replace(other.URL, "https", "wss", 1)))
+	}
+	rootsFile := filepath.Join(l.lab.Dir, "peers.pem")
+	toml := fmt.Sprintf("kms = {peers = [%s], peer_roots_file = %q}\nmessaging.federation = true", strings.Join(peers, ", "), rootsFile)
+	return errors.Join(os.WriteFile(rootsFile, roots, 0o644), l.Configure(toml))
 }

@@ -3,6 +3,7 @@ package content
 import (
 	"context"
 	"crypto/ed25519"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -203,9 +204,7 @@ func (r *serviceRunner) newKMSClient() (*kms.Client, error) {
 		}
 		return link.Stream(conn), nil
 	}}
-	if cfg.Roots, err = certfile.LoadPool(r.cfg.KMSRootsFile); err != nil {
-		return nil, err
-	}
+	cfg.LoadRoots = func() (*x509.CertPool, error) { return certfile.LoadPool(r.cfg.KMSRootsFile) }
 	if cfg.Key, cfg.Token, err = kms.ServiceCredentials(r.cfg.Domain, AccountName(r.Name, key.Public().(ed25519.PublicKey)), string(r.Type), keyFile); err != nil {
 		return nil, err
 	}

@@ -27,6 +27,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
 // BasePath is the prefix of the routes that appliances call on each other.
@@ -56,6 +57,7 @@ type Config struct {
 	// LookUpAccounts returns the status of local accounts.
 	LookUpAccounts func(ctx context.Context, accounts []string) (map[string]issuer.AccountStatus, error)
 	Log            *slog.Logger
+	Dependencies   *dependency.Set // tracks the peers; may be nil
 }
 
 // Stats counts since the start.

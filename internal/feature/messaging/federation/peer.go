@@ -14,6 +14,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
 const (
@@ -33,6 +34,7 @@ type peer struct {
 	backlog     backlog
 	limiter     *rate.Limiter
 	pageLimiter *rate.Limiter // of POST /memberships
+	health      *dependency.Tracker
 	// down is set while batches fail. Requests of clients then fail at once.
 	down atomic.Bool
 	// heard is signaled by an authenticated request from a peer that is down.
@@ -53,6 +55,10 @@ func newPeer(cfg *Config, domain, url string) *peer {
 	return &peer{
 		cfg: cfg, domain: domain, url: url, limiter: rate.NewLimiter(requestsPerSecond, 5*requestsPerSecond), heard: make(chan struct{}, 1),
 		accountsChanged: make(chan struct{}, 1), refused: make(chan struct{}, 1), routesStale: make(chan struct{}, 1), departed: make(chan struct{}, 1),
+		health: cfg.Dependencies.Track(dependency.Service{
+			Name:   "messaging of the peer " + domain,
+			Remedy: "check the link, kms.peers and kms.peer_roots_file on both sides; if the federation has ended, remove the peer from kms.peers",
+		}),
 		pageLimiter: rate.NewLimiter(membershipPagesPerSecond, membershipPagesPerSecond),
 		backlog:     backlog{lost: true, ready: make(chan struct{}, 1)}, // an earlier process may have ended with events in its backlog
 	}

@@ -18,6 +18,8 @@ const (
 
 	firstRetryDelay = 250 * time.Millisecond
 	maxRetryDelay   = 15 * time.Second
+	// probeInterval is the time without events after which a node tests the link to a peer.
+	probeInterval = 30 * time.Second
 )
 
 // batch is the body of POST /events.
@@ -32,6 +34,10 @@ type batch struct {
 	Resync []membership `json:"resync,omitempty"`
 	// AccountsChanged asks the receiver to fetch the state of the sender's accounts in its spaces.
 	AccountsChanged bool `json:"accountsChanged,omitempty"`
+}
+
+func (b batch) isEmpty() bool {
+	return len(b.Deliveries)+len(b.Typing)+len(b.Rings)+len(b.Resync) == 0 && !b.AccountsChanged
 }
 
 type delivery struct {
@@ -126,7 +132,7 @@ func (s *Service) sendBatches(ctx context.Context, p *peer) {
 		case err == nil && failed:
 			s.cfg.Log.Info("federated installation reachable again", "peer", p.domain)
 		}
-		wake, retry := p.backlog.ready, (<-chan time.Time)(nil)
+		wake, retry := p.backlog.ready, time.After(probeInterval)
 		if failed = err != nil; failed {
 			wake, retry = p.heard, time.After(backoff.Next(0))
 			// Two peers that refuse each other's batches must not wake each other without a pause.
@@ -143,14 +149,22 @@ func (s *Service) sendBatches(ctx context.Context, p *peer) {
 	}
 }
 
+func (p *peer) postBatch(ctx context.Context, b batch) error {
+	err := p.exchange(ctx, http.MethodPost, "/events", "", b, nil)
+	p.health.Record(err)
+	return err
+}
+
 func (s *Service) sendBatch(ctx context.Context, p *peer, b batch, lost bool) error {
 	b.AccountsChanged = b.AccountsChanged || lost
-	if err := s.checkPolicy(ctx, p); hasCode(err, wire.CodeForbidden) {
-		b = batch{}
-	} else if err != nil {
-		return err
+	if !b.isEmpty() { // a probe must not fail because the local database does
+		if err := s.checkPolicy(ctx, p); hasCode(err, wire.CodeForbidden) {
+			b = batch{}
+		} else if err != nil {
+			return err
+		}
 	}
-	if err := p.exchange(ctx, http.MethodPost, "/events", "", b, nil); err != nil || !lost {
+	if err := p.postBatch(ctx, b); err != nil || !lost {
 		return err
 	}
 	p.down.Store(false) // the peer's clients react to the resync at once
@@ -160,7 +174,7 @@ func (s *Service) sendBatch(ctx context.Context, p *peer, b batch, lost bool) er
 		if err != nil || len(page) == 0 {
 			return err
 		}
-		if err := p.exchange(ctx, http.MethodPost, "/events", "", batch{Resync: page}, nil); err != nil {
+		if err := p.postBatch(ctx, batch{Resync: page}); err != nil {
 			return err
 		}
 		after = page[len(page)-1]

@@ -3,6 +3,7 @@ package inbound
 import (
 	"context"
 	"crypto/ed25519"
+	"crypto/x509"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -33,14 +34,13 @@ const (
 
 // account is the service's account at the KMS.
 type account struct {
-	cfg       kms.Config
+	client    *kms.Client
+	domain    string
 	appliance http.RoundTripper
-	rootsFile string
 	key       ed25519.PublicKey
 
 	mu      sync.Mutex
-	client  *kms.Client // nil until the roots have been read
-	failure error       // of the last ping
+	failure error // of the last ping
 }
 
 // openAccount loads or creates the account's key, and publishes it for a KMS on this machine.
@@ -50,32 +50,24 @@ func openAccount(cfg Config, appliance http.RoundTripper) (*account, error) {
 		return nil, err
 	}
 	const kind = string(keyring.Inbound)
-	a := &account{appliance: appliance, rootsFile: cfg.KMSRootsFile, key: token.NewSigner(seed).Public(), failure: errDisconnected}
-	a.cfg = kms.Config{Domain: cfg.Domain, Client: kind, Timeout: kmsTimeout, Dial: func(ctx context.Context) (kms.Conn, error) {
+	a := &account{domain: cfg.Domain, appliance: appliance, key: token.NewSigner(seed).Public(), failure: errDisconnected}
+	client := kms.Config{Domain: cfg.Domain, Client: kind, Timeout: kmsTimeout, Dial: func(ctx context.Context) (kms.Conn, error) {
 		conn, err := contentlink.DialTunnel(ctx, appliance, contentlink.KMSTunnel)
 		if err != nil {
 			return nil, err
 		}
 		return link.Stream(conn), nil
 	}}
+	// The KMS may create or replace its certificate after this service has started.
+	client.LoadRoots = func() (*x509.CertPool, error) { return certfile.LoadPool(cfg.KMSRootsFile) }
 	name := connectorauth.DefaultName(kind, a.key)
-	if a.cfg.Key, a.cfg.Token, err = kms.Service(cfg.Domain, name, kind, seed); err != nil {
+	if client.Key, client.Token, err = kms.Service(cfg.Domain, name, kind, seed); err != nil {
+		return nil, err
+	}
+	if a.client, err = kms.New(client); err != nil {
 		return nil, err
 	}
 	return a, servicekey.Write(cfg.Dir, servicekey.Key{Name: name, Type: kind, Key: a.key})
-}
-
-// loadClient reads the roots on first use, because a new KMS creates its certificate as it starts.
-func (a *account) loadClient() (_ *kms.Client, err error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.client == nil {
-		cfg := a.cfg
-		if cfg.Roots, err = certfile.LoadPool(a.rootsFile); err == nil {
-			a.client, err = kms.New(cfg)
-		}
-	}
-	return a.client, err
 }
 
 // run pings the KMS until the context ends.
@@ -83,10 +75,7 @@ func (a *account) run(ctx context.Context) error {
 	retry := run.Backoff{Shortest: 250 * time.Millisecond, Longest: 2 * pingInterval, Steady: pingInterval}
 	for {
 		start := time.Now()
-		client, err := a.loadClient()
-		if err == nil {
-			err = client.Ping(ctx)
-		}
+		err := a.client.Ping(ctx)
 		if errors.Is(err, kmswire.Refuse(kmswire.StatusUnauthorized, "")) {
 			err = fmt.Errorf("the KMS does not know this service; if it runs on another machine, its officers run: sotto kms approve inbound %s --officer-file FILE",
 				base64.StdEncoding.EncodeToString(a.key))
@@ -96,10 +85,7 @@ func (a *account) run(ctx context.Context) error {
 			run.Sleep(ctx, pingInterval)
 		}
 		if !retry.Wait(ctx, time.Since(start)) {
-			if client == nil {
-				return nil
-			}
-			return client.Close()
+			return a.client.Close()
 		}
 	}
 }

@@ -95,12 +95,8 @@ func (in incomingMail) deriveID(c credential) string {
 
 // lookUpAddress returns the source of an address that can receive mail now.
 func (p poster) lookUpAddress(ctx context.Context, c credential) (kmswire.Source, error) {
-	client, err := p.account.loadClient()
-	if err != nil {
-		return kmswire.Source{}, err
-	}
 	// The KMS that holds the key checks its own consent, but during a move it may not be the primary.
-	if consented, err := client.Consented(ctx); err != nil {
+	if consented, err := p.account.client.Consented(ctx); err != nil {
 		return kmswire.Source{}, err
 	} else if !consented {
 		return kmswire.Source{}, mailOutcome(outcomeNoConsent)

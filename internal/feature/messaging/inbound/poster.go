@@ -72,15 +72,11 @@ func (p poster) attemptPost(ctx context.Context, c credential, m wire.SourceMess
 }
 
 func (p poster) locateResource(c credential) kmswire.URI {
-	return kmswire.URI{Host: p.account.cfg.Domain, Kind: kmswire.Resources, ID: c.space}
+	return kmswire.URI{Host: p.account.domain, Kind: kmswire.Resources, ID: c.space}
 }
 
 func (p poster) fetchKey(ctx context.Context, c credential) (kmswire.Source, kmswire.Key, error) {
-	client, err := p.account.loadClient()
-	if err != nil {
-		return kmswire.Source{}, kmswire.Key{}, err
-	}
-	sources := client.Sources(p.locateResource(c))
+	sources := p.account.client.Sources(p.locateResource(c))
 	if c.mail {
 		return sources.Mail().FetchKey(ctx, c.secret)
 	}
