@@ -156,6 +156,9 @@ func (l *link) read(ctx context.Context) error {
 		default:
 			l.happened(f.Event)
 			l.lastSeq.Store(f.Seq)
+			if _, hasToken := f.Event.(*wire.RoleChanged); hasToken {
+				l.suspect(l.beat) // the ping ends the previous rejoin token
+			}
 		}
 	}
 }

@@ -84,6 +84,7 @@ type conference struct {
 
 	recording  *record.Recording // nil: nobody records
 	recordedAs RecordOptions     // of the last one
+	held       bool              // a recording outlasts the last endpoint
 
 	away bool // another node has it: this one stands by for it, or has given it up. Nothing is said of it here.
 

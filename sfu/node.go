@@ -413,7 +413,7 @@ func (n *Node) enter(ctx context.Context, id string, wanted bool) (*conference, 
 
 // leave gives the conference's lock back, and ends the conference if nobody is left in it.
 func (c *conference) leave() {
-	if len(c.endpoints) == 0 && c.standby == nil && c.bridge == nil && !c.over {
+	if len(c.endpoints) == 0 && c.standby == nil && c.bridge == nil && (!c.held || c.recording == nil) && !c.over {
 		c.stopRecording(record.Emptied)
 		c.over = true
 		c.node.mu.Lock()

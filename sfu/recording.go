@@ -61,6 +61,18 @@ func (c *Conference) StopRecording(ctx context.Context) (Recording, error) {
 	return recordingState(r, by, false), nil
 }
 
+// HoldRecording sets whether a recording, and with it the conference, continues after the last endpoint
+// has left. The setting is not part of a Handover, but a Standby's conference accepts it.
+func (c *Conference) HoldRecording(ctx context.Context, held bool) error {
+	conf, err := c.node.enter(ctx, c.id, false)
+	if err != nil {
+		return err
+	}
+	defer conf.leave()
+	conf.held = held
+	return nil
+}
+
 // Recording returns how the recording fares, ErrNotRecording if there is none.
 func (c *Conference) Recording(ctx context.Context) (Recording, error) {
 	conf, err := c.node.enter(ctx, c.id, false)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -173,14 +174,6 @@ func (a *roomAccess) bind(c credential.Credential) credential.Credential {
 	return c
 }
 
-// issueRejoinToken returns a token for the current meeting that keeps the lineages of c.
-func (a *roomAccess) issueRejoinToken(ctx context.Context, pass Pass, c credential.Credential) (string, error) {
-	a.room.mu.Lock()
-	pass.credential = new(a.bind(c))
-	a.room.mu.Unlock()
-	return a.room.svc.cfg.Passes.IssuePass(ctx, pass)
-}
-
 // endsWithLinks reports whether a reset of the links ends a session. Participants stay, and the
 // roster entry of a plaintext broadcast follows its viewers.
 func (a *roomAccess) endsWithLinks(sess *Session) bool {
@@ -201,18 +194,21 @@ func (a *roomAccess) applyReset(ctx context.Context, links int64) {
 	}
 	a.links = links
 	sessions := slices.DeleteFunc(slices.Clone(r.seated), func(sess *Session) bool { return sess.direct || a.endsWithLinks(sess) })
+	for _, sess := range sessions {
+		r.admission.successions.recordSession(sess, removal.Succession{Links: links})
+	}
 	r.mu.Unlock()
 	r.admission.sweeper.sweep(ctx)
 	for _, sess := range sessions {
 		p := sess.currentPrincipal()
-		token, err := a.issueRejoinToken(ctx, p.pass, p.credential)
+		token, err := r.admission.successions.issueToken(ctx, p.pass, p.credential)
 		if err != nil {
 			_ = r.svc.public(err, "issue a rejoin token")
 			continue
 		}
 		r.mu.Lock()
 		if sess.principal.pass == p.pass { // or a change of role has sent a newer one
-			r.admission.rejoins.sendToken(sess, token)
+			sess.sendToken(token)
 		}
 		r.mu.Unlock()
 	}

@@ -53,15 +53,16 @@ type roomAdmission struct {
 	updating chan struct{} // semaphore: one policy change at a time
 
 	// Guarded by the room's lock.
-	policy   Door
-	loaded   bool
-	removals roomRemovals
-	rejoins  roomRejoins
-	sweeper  roomSweeper
-	guard    roomGuard
-	access   roomAccess
-	owner    ownerRules
-	merge    roomMerge
+	policy      Door
+	loaded      bool
+	removals    roomRemovals
+	rejoins     roomRejoins
+	successions roomSuccessions
+	sweeper     roomSweeper
+	guard       roomGuard
+	access      roomAccess
+	owner       ownerRules
+	merge       roomMerge
 }
 
 // open takes a reference to a room, like enter, and loads its admission and encryption policies. The
@@ -147,12 +148,13 @@ func (a *roomAdmission) writePolicy(ctx context.Context, change func(*Door)) err
 	}
 	defer func() { <-a.updating }()
 	var stored Door
+	var requests int
 	if err := callOutside(ctx, func() error {
 		return r.svc.cfg.updateDoor(ctx, r.id, func(d *Door) {
 			live := r.svc.room(r.id) == r
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			stored = *d
+			stored, requests = *d, a.removals.requested
 			policy, merged := a.merge.combine(stored)
 			if !live && !merged && len(stored.parseRemovals().ListMissingSides(a.removals.List, time.Now())) == 0 {
 				policy.Door = stored.Door // which a later meeting may have changed
@@ -165,6 +167,7 @@ func (a *roomAdmission) writePolicy(ctx context.Context, change func(*Door)) err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	a.removals.stored = max(a.removals.stored, requests)
 	a.merge.adopt(stored) // beside what the meeting has recorded meanwhile
 	policy := a.policy
 	change(&policy)

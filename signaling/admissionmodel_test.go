@@ -3,6 +3,7 @@ package signaling
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -10,11 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	labmust "github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-var admissionSeeds = flag.Uint64("admission-seeds", 12, "histories of TestAdmissionModel")
+var admissionSeeds = flag.Uint64("admission-seeds", 16, "histories of TestAdmissionModel")
 
 // modelSide is what one side of the cluster knows. Without a cut there is only the center.
 type modelSide struct {
@@ -23,6 +23,7 @@ type modelSide struct {
 	rules   wire.Door
 	ended   int            // the step of the last end
 	removed map[string]int // the step of a subject's last removal
+	oldest  map[string]int // by person: the position of its oldest valid token among the copies
 }
 
 // modelAdmission is one decision to let a user in.
@@ -31,6 +32,7 @@ type modelAdmission struct {
 	step          int
 	enteredAt     *modelSide // during the present cut
 	removed, void bool
+	isHost        bool // by a promotion
 }
 
 type modelUser struct {
@@ -48,14 +50,16 @@ type admissionModel struct {
 	center, branch *modelSide // branch is nil outside a cut
 	users          []*modelUser
 	sessions       map[string]*modelAdmission // by participant ID
-	step           int
+	copies         []modelToken
+	step, steps    int
 	log            []string
 	outcomes       map[string]int
 }
 
 // Clients go offline at any moment, repeat requests and send them late, while hosts and the application change
 // the rules, nodes restart, and partitions heal. Every attempt must have the outcome that the model predicts,
-// and the MLS group must never have a member whom the model excludes.
+// and the MLS group must never have a member whom the model excludes. The rooms are an application's or
+// ordinary, and large or full. Somebody has a copy of every rejoin token.
 func TestAdmissionModel(t *testing.T) {
 	seeds, outcomes := *admissionSeeds, map[string]int{}
 	if testing.Short() {
@@ -63,7 +67,7 @@ func TestAdmissionModel(t *testing.T) {
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			withSites(t, true, func(t *testing.T, s *sites) {
+			withLimitedSites(t, seed%2 == 0, []int{100, 4}[seed/2%2], func(t *testing.T, s *sites) {
 				m := &admissionModel{sites: s, rand: rand.New(rand.NewPCG(seed, 0)), sessions: map[string]*modelAdmission{}, outcomes: outcomes}
 				defer func() {
 					if t.Failed() {
@@ -75,7 +79,8 @@ func TestAdmissionModel(t *testing.T) {
 		})
 	}
 	t.Log(outcomes)
-	for outcome := range strings.SplitSeq("entered,resumed,lobby,room_locked,removed,meeting_ended,late request,voided by a merge,offline during a reset", ",") {
+	for outcome := range strings.SplitSeq("entered,resumed,lobby,room_locked,removed,meeting_ended,late request,voided by a merge,offline during a reset,"+
+		"room_full,host in a full room,ended copy,lost reply,change of role", ",") {
 		if outcomes[outcome] == 0 {
 			t.Errorf("no step had the outcome %q", outcome)
 		}
@@ -83,7 +88,7 @@ func TestAdmissionModel(t *testing.T) {
 }
 
 func (m *admissionModel) run(steps int) {
-	m.center = &modelSide{region: m.sites.center, removed: map[string]int{}}
+	m.steps, m.center = steps, &modelSide{region: m.sites.center, removed: map[string]int{}, oldest: map[string]int{}}
 	m.center.host = &modelUser{visitor: m.newHost("host"), side: m.center}
 	for i := range 6 {
 		u := &modelUser{visitor: m.newVisitor(fmt.Sprint("user", i)), side: m.center}
@@ -94,7 +99,13 @@ func (m *admissionModel) run(steps int) {
 	for m.step = 1; m.step <= steps; m.step++ {
 		advanceClock(5 * time.Millisecond)
 		u := m.users[m.rand.IntN(len(m.users))]
-		switch side, choice := u.side, m.rand.IntN(40); {
+		switch side, choice := u.side, m.rand.IntN(46); {
+		case choice >= 44:
+			m.presentCopies(side)
+		case choice >= 42:
+			m.changeRole()
+		case choice >= 40:
+			m.loseReply(u)
 		case choice < 1 && m.branch == nil:
 			m.resetRoomLinks()
 		case choice < 22:
@@ -103,7 +114,7 @@ func (m *admissionModel) run(steps int) {
 			side.rules = wire.Door{Lobby: m.rand.IntN(3) == 0, Locked: m.rand.IntN(4) == 0}
 			m.note(side, "rules %+v", side.rules)
 			side.host.setDoor(side.rules.Lobby, side.rules.Locked)
-		case choice < 27:
+		case choice < 27 && m.isOfApplication():
 			side = m.pickSide()
 			m.note(side, "the application removes %s", u.name)
 			m.removeSubject(side.region, u.name)
@@ -112,7 +123,7 @@ func (m *admissionModel) run(steps int) {
 			m.removeByHost(u)
 		case choice < 30:
 			m.note(side, "end")
-			labmust.Succeed(m.t, m.getApplication(side.region).EndMeeting(m.t.Context(), side.room))
+			m.endMeeting(side)
 			side.ended, side.host.connected, side.host.offline = m.step, false, false
 		case choice < 32:
 			pause := time.Duration(m.rand.IntN(40)) * time.Second
@@ -133,6 +144,7 @@ func (m *admissionModel) run(steps int) {
 		}
 		m.settle()
 	}
+	m.presentCopies(m.center)
 }
 
 func (m *admissionModel) note(side *modelSide, format string, args ...any) {
@@ -235,11 +247,27 @@ func (m *admissionModel) conclude(u *modelUser, verb string, got wire.Code, stop
 			want = resumed
 		}
 	}
-	if m.want(got, want); got == wire.InLobby && side.host.connected && m.rand.IntN(2) == 0 {
-		got = u.knockAndEnter(side.region, side.host.visitor)
-		m.want(got, entered)
+	isHost := u.isHost || continues && u.admission.isHost
+	if m.checkCapacity(u, got, isHost, continues) && want == entered {
+		want = got
 	}
-	if u.connected = got == entered || got == resumed; u.connected && !continues {
+	var admitted bool
+	if m.want(got, want); got == wire.InLobby && side.host.connected && m.rand.IntN(2) == 0 {
+		got, admitted = u.knockAndEnter(side.region, side.host.visitor), true
+		if m.endPredecessors(u, u.lobbyPass); !m.checkCapacity(u, got, false, true) {
+			m.want(got, entered)
+		}
+	}
+	if got == entered {
+		if isHost != (u.join.Role == wire.RoleHost) {
+			m.t.Fatalf("%s enters as %s", u.name, u.join.Role)
+		}
+		if continues {
+			m.endPredecessors(u, u.presented)
+		}
+		m.copyToken(u, u.pass)
+	}
+	if u.connected = got == entered || got == resumed; u.connected && !continues || admitted {
 		u.admission = &modelAdmission{user: u.name, step: m.step}
 		if m.branch != nil {
 			u.admission.enteredAt = side
@@ -314,12 +342,7 @@ func (m *admissionModel) settle() {
 		if !u.connected {
 			continue
 		}
-		u.drain()
-		for _, e := range u.events {
-			if changed, ok := e.(*wire.RoleChanged); ok {
-				u.pass = changed.Pass
-			}
-		}
+		m.receiveTokens(u)
 		if u.closing != nil && u.closing.Code == wire.CloseRemoved {
 			m.conclude(u, "is told", u.describeEnd(), true)
 		} else if u.gone || u.closing != nil {
@@ -345,7 +368,7 @@ func (m *admissionModel) checkKeys(side *modelSide) {
 
 func (m *admissionModel) beginCut() {
 	m.cutLink()
-	m.branch = &modelSide{region: m.sites.branch, rules: m.center.rules, ended: m.center.ended, removed: map[string]int{}}
+	m.branch = &modelSide{region: m.sites.branch, rules: m.center.rules, ended: m.center.ended, removed: map[string]int{}, oldest: maps.Clone(m.center.oldest)}
 	m.note(m.branch, "cut")
 	advanceClock(departureMemory)
 	for name, step := range m.center.removed {
@@ -393,6 +416,9 @@ func (m *admissionModel) healCut() {
 	}
 	for name, step := range branch.removed {
 		center.removed[name] = max(center.removed[name], step)
+	}
+	for person, oldest := range branch.oldest {
+		center.oldest[person] = max(center.oldest[person], oldest)
 	}
 	center.rules = wire.Door{Lobby: center.rules.Lobby || branch.rules.Lobby, Locked: center.rules.Locked || branch.rules.Locked}
 	m.branch, center.ended = nil, max(center.ended, branch.ended)

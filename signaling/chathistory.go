@@ -27,6 +27,14 @@ func (f *historyFilter) noteArrival(sess *Session) {
 	}
 }
 
+// hideBefore keeps what precedes a position from a session that has just arrived.
+func (f *historyFilter) hideBefore(sess *Session, position int64) {
+	if id := string(sess.participant); (*f)[id] < position {
+		f.markPosition(sess.room, id)
+		(*f)[id] = position
+	}
+}
+
 func (f *historyFilter) notePoll(r *room, id string) {
 	if len(*f) > 0 {
 		f.markPosition(r, id)

@@ -14,9 +14,9 @@ import (
 // it does not know, unless the name starts with requiredMark.
 var roomFields = slices.Concat(
 	guardFields, applicationFields, colleagueFields, chatFields, pollFields, historyFields,
-	resumeFields, rejoinFields, callResumptionFields, callerVideoFields, starterFields, accessFields,
+	resumeFields, successionFields, callResumptionFields, callerVideoFields, starterFields, accessFields,
 	mergeFields, ownerFields, encryptionFields, connectorFields, fallbackFields, viewerLinkFields, codecFields,
-	standingFields, reactionFields,
+	standingFields, reactionFields, vacancyFields, connectorReturnFields,
 )
 
 const (

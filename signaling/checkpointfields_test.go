@@ -42,11 +42,19 @@ func rewriteCheckpoint(t *testing.T, e envelope) (fields []string, state []byte)
 }
 
 // The golden files have every field of commit d8ad9129, as it wrote and restored them. They never change.
+// Two fields about rejoin tokens are no longer read.
 func TestReleasedFieldsKeepTheirBytes(t *testing.T) {
 	e := labmust.Get(readEnvelope(readTestdata(t, "checkpoint-fields.bin")))(t)
 	fields, state := rewriteCheckpoint(t, e)
+	now := time.Now()
+	st, w := labmust.Get(readRoomState(e.state, e.version, now))(t), plain.NewWriter(nil)
+	maps.DeleteFunc(st.fields, func(key, _ string) bool {
+		return strings.HasPrefix(key, "#rejoined/") || strings.HasPrefix(key, "#has-token/")
+	})
+	st.code(w, e.version, now)
+	e.state = w.Bytes()
 	for line := range strings.Lines(string(readTestdata(t, "checkpoint-fields.txt"))) {
-		if !slices.Contains(fields, strings.TrimSuffix(line, "\n")) {
+		if !slices.Contains(fields, strings.TrimSuffix(line, "\n")) && !strings.Contains(line, ".rejoinedWith ") && !strings.Contains(line, ".hasToken ") {
 			t.Errorf("lost %.200s", line)
 		}
 	}

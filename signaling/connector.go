@@ -73,9 +73,12 @@ type roomConnector struct {
 	failed    bool
 	outage    connectorOutage
 	proof     connectorProof
+	// awaitsUntilMs is how long the connector waits for a sponsor that was the meeting's last participant.
+	awaitsUntilMs int64
 
 	// Owned by the goroutine.
 	reattaching bool   // the recording runs, but the session has not been told
+	openedFor   string // the sponsor that the session has
 	successor   string // the session's participant ID, until it replaces Participant
 }
 
@@ -102,11 +105,14 @@ type keyedSession interface{ Participant() string }
 func (c *roomConnector) open(ctx context.Context, open func(context.Context, ConnectorAssignment) (ConnectorSession, error)) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectorOpenTimeout)
 	defer cancel()
-	session, err := open(ctx, c.ConnectorAssignment)
+	c.room.mu.Lock()
+	assignment := c.ConnectorAssignment
+	c.room.mu.Unlock()
+	session, err := open(ctx, assignment)
 	if err != nil {
 		return "", err
 	}
-	c.session = session
+	c.session, c.openedFor = session, assignment.Sponsor
 	if keyed, ok := session.(keyedSession); ok {
 		return keyed.Participant(), nil
 	}
@@ -250,6 +256,8 @@ func (c *roomConnector) followGroup() error {
 				} else {
 					e.result <- c.setFileKey(e)
 				}
+			case sponsorReturn:
+				err = c.checkSponsor(offeredAt)
 			case *recordedCaption:
 				c.transcribe(e)
 			case *wire.E2EEExcluded:
@@ -270,7 +278,9 @@ func (c *roomConnector) checkSponsor(offeredAt time.Time) error {
 	c.room.mu.Lock()
 	defer c.room.mu.Unlock()
 	switch capable := c.room.encryption.capable; {
-	case len(c.events) > 0 || c.isDismissed(): // the Welcome may be among them
+	case c.Sponsor != c.openedFor:
+		return errSponsorReturned
+	case len(c.events) > 0 || c.isDismissed() || c.isAwaitingReturn(): // the Welcome may be among the events
 	case capable[c.Sponsor] == nil && (len(capable) > 0 || !c.recording): // the SFU ends the recording of an empty meeting
 		return errSponsorLeft
 	case time.Since(offeredAt) >= connectorJoinTimeout:
@@ -305,7 +315,10 @@ func (c *roomConnector) offerKeyPackage(ctx context.Context) error {
 	if c.successor != "" && r.departed.Load() {
 		return refuseMoved()
 	}
-	if len(r.encryption.capable) == 0 || c.isDismissed() { // the meeting or the recording is ending
+	if c.Sponsor != c.openedFor {
+		return errSponsorReturned
+	}
+	if len(r.encryption.capable) == 0 || c.isDismissed() || c.isAwaitingReturn() { // nobody can add it now
 		return nil
 	}
 	if r.encryption.capable[c.Sponsor] == nil {

@@ -96,7 +96,6 @@ func TestConnectorDoesNotKeepAMeetingAlive(t *testing.T) {
 	withConnector(t, func(w *world, ann *client, c *stubConnector) {
 		ann.admitConnector()
 		must[*wire.LeaveOK](ann, &wire.Leave{})
-		w.media.EndRecording(w.room, "emptied") // as the SFU does
 		synctest.Wait()
 		if rooms := w.svc.Rooms(); len(rooms) != 0 || !c.closed {
 			w.t.Errorf("rooms %+v, connector %+v", rooms, c)

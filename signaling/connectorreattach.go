@@ -70,7 +70,9 @@ func (c *roomConnector) recoverFrom(err error) error {
 	if _, resumable := c.session.(ResumableConnectorSession); isFinal(err) || !resumable || !c.recording {
 		return err
 	}
-	c.room.log.Warn("signaling: recording connector lost", slog.String("room", c.Room), slog.Any("error", err))
+	if !errors.Is(err, errSponsorReturned) {
+		c.room.log.Warn("signaling: recording connector lost", slog.String("room", c.Room), slog.Any("error", err))
+	}
 	c.dropSession()
 	return c.rejoinGroup(connectorLossTimeout)
 }
@@ -87,7 +89,7 @@ func (c *roomConnector) rejoinGroup(timeout time.Duration) error {
 		if err == nil {
 			err = c.followGroup()
 		}
-		if c.recording && !c.reattaching { // this session has worked
+		if c.recording && !c.reattaching || errors.Is(err, errSponsorReturned) { // this session has worked
 			deadline = time.Now().Add(timeout)
 		}
 		if isFinal(err) || time.Now().After(deadline) {

@@ -47,7 +47,6 @@ type admissionRequest struct {
 	link string
 
 	// Of wayReturn.
-	automatic  bool
 	issuedAtMs int64  // of the token
 	session    string // the ID of the lost session
 
@@ -230,8 +229,8 @@ func (d decision) checkReturn(q admissionRequest) verdict {
 	if v := d.checkMeeting(q); v.refusal != nil {
 		return v
 	}
-	_, replaced := d.removals.Find(p.pass.Holder) // by a change of role, which an absent client has missed
-	if replaced && !q.automatic || c.Links < d.access.links || !d.owner.acceptsRejoin(p) ||
+	_, replaced := d.removals.Find(p.pass.Holder) // by a change of role whose result is unknown
+	if replaced || c.Links < d.access.links || !d.owner.acceptsRejoin(p) ||
 		d.removals.VoidsAdmission(admission.Person, admission.User, admission.AtMs) || d.removals.EndsSubject(admission.User, admission.AtMs) ||
 		d.merge.awaitsSide(admission) {
 		return voidAdmission
@@ -298,10 +297,26 @@ func (d decision) checkJoin(q admissionRequest) *wire.Error {
 	if refusal == nil || refusal.Code == wire.InLobby { // the guard's reason says more
 		refusal = cmp.Or(d.guard.checkCause(p, q.fallback), refusal)
 	}
-	if refusal == nil && len(r.members) >= r.svc.cfg.Participants {
+	if refusal == nil && len(r.members) >= d.countPlaces(p) {
 		return &wire.Error{Code: wire.RoomFull, Message: "the room is full", Hint: "try again after a participant has left", RetryAfterMs: 10000}
 	}
 	return refusal
+}
+
+// HostReserve is how many places a meeting has for hosts beyond Config.Participants.
+const HostReserve = 4
+
+// countPlaces returns the size up to which the meeting takes a principal. A host who has entered a full meeting
+// does not cost a participant the place to which it returns after a reload or a restart.
+func (d decision) countPlaces(p Principal) int {
+	places := d.room.svc.cfg.Participants
+	switch {
+	case p.Role == wire.RoleHost:
+		return places + HostReserve
+	case p.rejoined && len(d.room.members) >= places:
+		return places + min(len(d.room.hosts()), HostReserve/2)
+	}
+	return places
 }
 
 // checkEntry returns the reason why a principal may not join, or nil.

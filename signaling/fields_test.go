@@ -13,26 +13,31 @@ import (
 // carries it. The names before the bar are carried or rebuilt, and TestRandomHistory compares them
 // across a move. Those after it belong to one node: locks, timers, connections and rate limiters.
 var checkpointFields = map[string]string{
-	"signaling.room": "id members seated owners closed speakers recording metadata admission lobby chat reactions breakouts broadcast encryption starter" +
+	"signaling.room": "id members seated owners closed speakers recording metadata admission lobby chat reactions breakouts broadcast encryption starter vacancy" +
 		" | svc log users meeting output gate departed mu lingers calls",
-	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID captions seated ended remote events replies resumeID transientReactions hasToken" +
-		" | svc room limiter roomEventLimiter turn gone link expiry absence confirmed tokenSeq isEnding", // expiry: see TestResumeWindowAfterTakeover
+	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID captions seated ended remote events replies resumeID transientReactions tokens" +
+		" | svc room limiter roomEventLimiter turn gone link expiry absence isEnding", // expiry: see TestResumeWindowAfterTakeover
 	"signaling.sessionCaptions":      "languages reads | sess",
 	"signaling.mediaSession":         "dataAllowed tracks data offer offerSeq answered stream video standing | session room changing endpoint",
-	"signaling.standingSubscription": "terms pending all | running",
+	"signaling.standingSubscription": "terms pending all | running renewals",
 	"signaling.standingTerms":        "Audio Video HasView Width Height |",
 	"signaling.Stream":               "id state | room ice endpoint close done", // ice is used only for the first response
 	"signaling.eventLog":             "last kept bytes events step stepSeq |",
 	"signaling.replyCache":           "frames order bytes forgotten |",
 	"signaling.replied":              "id after |",
-	"signaling.Principal":            "Room Role Name ID Account Domain Metadata admitted pass telephone application credential resumption decodesAV1 wrapsV2 callMember rejoinedWith | rejoined",
+	"signaling.Principal":            "Room Role Name ID Account Domain Metadata admitted pass telephone application credential resumption decodesAV1 wrapsV2 callMember resumesRecording | rejoined presentedSerial",
 	"signaling.callResumption":       "supported | predecessor replacing",
 	"signaling.callerVideo":          "report |",
 	"wire.CallerVideo":               "Codecs MaxPixels MaxBitrate Problem |",
 	"signaling.telephone":            "is sponsor admission |",
 	"signaling.Pass":                 "Room Role Holder ID | credential",
 	"signaling.Door":                 "Door Barred |",
-	"signaling.roomAdmission":        "policy loaded guard access owner merge | room updating removals rejoins sweeper", // removals is derived from policy
+	"signaling.roomAdmission":        "policy loaded guard access owner merge successions | room updating removals rejoins sweeper", // removals is derived from policy
+	"signaling.roomSuccessions":      "lastSerial | room",
+	"signaling.sessionTokens":        "oldest unacknowledged |",
+	"signaling.sentToken":            "Serial Seq |",
+	"signaling.roomVacancy":          "state | room applying timer holdsRecording",
+	"signaling.vacancyState":         "UntilMs Serial Position Left Recording |",
 	"signaling.roomMerge":            "cutOffRegion cutOffAtMs | room found enforced",
 	"signaling.recordingStarter":     "principal | room removed",
 	"credential.Admission":           "Person User AtMs Region CutOff |",
@@ -58,7 +63,7 @@ var checkpointFields = map[string]string{
 	"signaling.audience":             "viewers | session refresh quit done revoked",
 	"signaling.viewer":               "id stream ended credential | gone audience subscriptions endpoint",                      // the SFU has the subscriptions
 	"signaling.roomEncryption":       "group capable connector | room updating timer changed percResource unrecorded fallback", // a PERC meeting does not move; fallback: see TestFallbackSurvivesTakeover
-	"signaling.roomConnector":        "ConnectorAssignment recording failed proof | room session events dismissed dismiss reattaching successor outage",
+	"signaling.roomConnector":        "ConnectorAssignment recording failed proof awaitsUntilMs | room openedFor session events dismissed dismiss reattaching successor outage",
 	"signaling.connectorProof":       "kept text |",
 	"signaling.ConnectorAssignment":  "Room Participant Sponsor |",
 

@@ -143,6 +143,7 @@ func (h *history) react(c *client) {
 
 // moveAndCompare moves the meeting, checks that its state has arrived, and resumes the clients.
 func (h *history) moveAndCompare() {
+	advanceClock(50 * time.Millisecond) // the room's records are stored
 	old := h.meeting()
 	old.room.mu.Lock()
 	old.room.lobby.decisions.Expire(time.Now())

@@ -150,6 +150,7 @@ func (sess *Session) arrived() {
 	if sess.principal.isStreamOut() {
 		return
 	}
+	r.vacancy.noteArrival(sess)
 	if r.people() == 1 {
 		r.admission.access.noteArrival(sess.principal)
 		r.noteLife(LifeEvent{Type: MeetingStarted, Room: r.id})
@@ -167,6 +168,7 @@ func (sess *Session) departed(why wire.LeftReason) {
 	r.noteLife(LifeEvent{Type: ParticipantLeft, Room: r.id, Who: sess.person(), Why: string(why), For: time.Since(sess.since)})
 	if r.people() == 0 {
 		r.admission.access.noteEmpty(sess, why)
+		r.vacancy.noteEmpty(sess)
 		r.noteLife(LifeEvent{Type: MeetingEnded, Room: r.id})
 	}
 }

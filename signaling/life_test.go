@@ -83,11 +83,10 @@ func TestRecordingEndsLast(t *testing.T) {
 	must[*wire.RecordStartOK](host, &wire.RecordStart{})
 	must[*wire.LeaveOK](host, &wire.Leave{})
 	host.disconnect()
-	w.media.EndRecording(w.room, "emptied")
 	if err := w.svc.Close(); err != nil {
 		t.Fatal(err)
 	}
-	w.media.EndRecording("another", "shutdown")
+	w.svc.Event(sfu.Event{Conference: "another", Type: sfu.EventRecording, Recording: &sfu.Recording{Reason: "shutdown"}})
 	if err := w.svc.Close(); err != nil {
 		t.Fatal(err)
 	}

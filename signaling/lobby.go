@@ -235,11 +235,11 @@ func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state w
 			if by.host != "" {
 				e.PassID = owner.markInvited(e.PassID, e.Account)
 			}
-			var err error
-			outcome.Pass, err = r.admission.access.issueRejoinToken(ctx, Pass{Room: r.id, Role: e.Role, Holder: e.Holder, ID: e.PassID}, credentials[e.Knock])
+			token, err := r.admission.successions.issueToken(ctx, Pass{Room: r.id, Role: e.Role, Holder: e.Holder, ID: e.PassID}, credentials[e.Knock])
 			if err != nil {
 				return missing, r.svc.public(err, "issue a rejoin token")
 			}
+			outcome.Pass = token.text
 		}
 		if state == wire.LobbyAdmitted && len(knocks) > 0 {
 			r.admission.removals.clearAccount(ctx, e.Account)

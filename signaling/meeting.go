@@ -161,6 +161,7 @@ func (m *Meeting) abandon() {
 	for _, k := range knocks {
 		r.lobby.dequeue(k.Knock, nil, &wire.Lobby{State: wire.LobbyGone}, decider{})
 	}
+	r.vacancy.apply()
 	s.log.Info("signaling: meeting abandoned", slog.String("room", r.id), slog.Int("sessions", len(sessions)))
 }
 

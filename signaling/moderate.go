@@ -132,8 +132,8 @@ func (m moderation) muteTracks(ctx context.Context, target *Session) *wire.Error
 	return target.media.setMuted(ctx, tracks, true, string(m.host.participant))
 }
 
-// changeRole gives the target a new role and revokes its rejoin tokens, so that a demoted host can
-// return as a host only with the meeting's host token.
+// changeRole gives the target and its rejoin tokens a new role, so that a demoted host can return as a
+// host only with the meeting's host token.
 func (m moderation) changeRole(ctx context.Context, target *Session, role wire.Role) *wire.Error {
 	r, old := m.room, target.currentPrincipal()
 	if old.Role == role {
@@ -152,19 +152,28 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 	r.mu.Lock()
 	v := r.admission.decide(r.admission.sweeper.newStayRequest(target))
 	old.credential.Admission = r.admission.rejoins.renewAdmission(old.credential.Admission, cutOff) // the host decides again
+	person, nowMs := old.credential.Admission.Person, time.Now().UnixMilli()
+	succession := removal.Succession{Oldest: target.tokens.oldest, Holder: pass.Holder, Role: string(role), RoleSince: r.admission.successions.takeSerial(), AtMs: nowMs}
 	r.mu.Unlock()
 	if v.refusal != nil {
 		return refuse(wire.NotFound, "participant not found", "")
 	}
-	token, err := r.admission.access.issueRejoinToken(ctx, pass, old.credential)
+	if refusal := r.admission.updatePolicy(ctx, func(d *Door) {
+		d.changeRemovals(func(list *removal.List) {
+			list.Add(removal.Record{Key: old.Person(), Cause: removal.RoleChanged, AtMs: nowMs})
+			list.AddSuccession(person, succession)
+		})
+	}); refusal != nil {
+		return refusal
+	}
+	token, err := r.admission.successions.issueToken(ctx, pass, old.credential)
 	if err != nil {
 		return r.svc.public(err, "issue a rejoin token")
 	}
-	replaced := removal.Record{Key: old.Person(), Cause: removal.RoleChanged, AtMs: time.Now().UnixMilli()}
-	if refusal := r.admission.updatePolicy(ctx, func(d *Door) { d.addRecords(replaced) }); refusal != nil {
-		return refusal
-	}
 	target.update(func() bool {
+		if known, _ := r.admission.removals.FindSuccession(person); known.RoleSince > succession.RoleSince {
+			return false // another host's change prevails
+		}
 		r.chat.restrictions.SetDisabled(pass.Holder, r.chat.disabledFor(target))
 		r.chat.restrictions.SetDisabled(old.Person(), false)
 		r.chat.log.ReplaceAuthor(old.Person(), pass.Holder)
@@ -174,7 +183,7 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 			target.captions.languages = nil
 		}
 		target.principal.Role, target.principal.pass, target.principal.credential.Admission = role, pass, old.credential.Admission
-		r.admission.rejoins.sendToken(target, token)
+		target.sendToken(token)
 		if role == wire.RoleHost {
 			for _, k := range r.lobby.queue.Knockers() {
 				target.sendEvent(&wire.Knocked{Knocker: k})

@@ -44,6 +44,11 @@ func (m *NodeMedia) StopRecording(ctx context.Context, conference string) error 
 	return fromNode(err)
 }
 
+// HoldRecording implements RecordingHolder.
+func (m *NodeMedia) HoldRecording(ctx context.Context, conference string, held bool) error {
+	return fromNode(m.Node.Conference(conference).HoldRecording(ctx, held))
+}
+
 // nodeEndpoint gives the errors of an endpoint their codes.
 type nodeEndpoint struct{ e *sfu.Endpoint }
 

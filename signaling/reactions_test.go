@@ -187,6 +187,7 @@ func TestRoles(t *testing.T) {
 	host.moderate(wire.ActionMakeParticipant, a)
 	unmade := see[*wire.RoleChanged](a)
 	a.refused(wire.Forbidden, &wire.Admit{})
+	must[*wire.PingOK](a, &wire.Ping{LastSeq: a.seq})
 	for _, pass := range []string{a.join.Pass, made.Pass} {
 		w.connect().refused(wire.InLobby, &wire.Join{Version: 1, Token: w.joinToken(false), Name: "x", Pass: pass})
 	}

@@ -16,6 +16,9 @@ func (sess *Session) record(ctx context.Context, q *wire.RecordStart) (wire.Repl
 	if refusal := authorizeFeature(ctx, sess, featureswitch.Recording); refusal != nil {
 		return nil, refusal
 	}
+	if q.Resume {
+		return sess.room.encryption.resumeRecording(sess)
+	}
 	if refusal := sess.room.starter.noteRequest(sess); refusal != nil {
 		return nil, refusal
 	}
@@ -132,6 +135,7 @@ func (s *Service) recorded(r *room, room string, v *sfu.Recording) {
 	}
 	r.noteLife(life)
 	r.recording, r.encryption.unrecorded = state, nil
+	r.vacancy.state.Recording = r.vacancy.state.Recording && state.Active
 	r.sendToAll(everywhere, &wire.Recording{Recording: state, StarterRemoved: r.starter.noteState(state)})
 	r.encryption.setRecording(state.Active)
 }

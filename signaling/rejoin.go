@@ -3,25 +3,18 @@ package signaling
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/token"
-	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 // cutOffPrefix starts the holders that a meeting admits while its site is cut off. Release 1.1.0 has no
 // other mark of that.
 const cutOffPrefix = "c_"
-
-var rejoinFields = []checkpointField{
-	declareSessionField("rejoined/", asText[string](), func(s *Session) *string { return &s.principal.rejoinedWith }),
-	declareSessionField("has-token/", asFlag, func(s *Session) *bool { return &s.hasToken }),
-}
 
 // roomRejoins gives newcomers their admissions, and continues earlier ones from rejoin tokens.
 type roomRejoins struct{ room *room }
@@ -78,6 +71,7 @@ type earlierAdmission struct {
 	pass       Pass
 	credential credential.Credential
 	issuedAtMs int64 // 0: unknown
+	serial     int64
 	expired    bool
 }
 
@@ -96,6 +90,8 @@ func (j *roomRejoins) readRejoinToken(ctx context.Context, text string) (e earli
 	if e.credential = credential.FromClaims(claims); !claims.Expires.IsZero() {
 		e.issuedAtMs = claims.Expires.Add(-PassLife).UnixMilli()
 	}
+	e.pass.ID, e.serial = cutSerial(e.pass.ID)
+	e.serial = cmp.Or(e.serial, e.issuedAtMs) // serial numbers follow the clock, and release 1.2.0 has none
 	admission := cmp.Or(credential.ParseAdmission(claims.Name), deriveAdmission(e.pass.Holder, e.issuedAtMs))
 	e.credential.Admission, e.issuedAtMs = admission, max(e.issuedAtMs, admission.AtMs) // expiry is in whole seconds
 	return e, !e.expired || claims.Room == room
@@ -128,14 +124,14 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 	if p.telephone.is && !p.isIngest() { // a gateway keeps its first rejoin token through a reset
 		earlier.credential.Links = r.admission.access.links
 	}
-	j.applyMissedToken(&earlier)
+	isCurrent := r.admission.successions.applyTo(&earlier, p)
 	before := *p
 	before.pass, before.credential = earlier.pass, earlier.credential
 	if p.application == nil && p.Role != wire.RoleHost {
 		before.Role = earlier.pass.Role
 	}
 	switch v := r.admission.decide(admissionRequest{
-		way: wayReturn, principal: &before, revoked: revoked, automatic: automatic, issuedAtMs: earlier.issuedAtMs, starter: p.isStreamOut(),
+		way: wayReturn, principal: &before, revoked: revoked, issuedAtMs: earlier.issuedAtMs, starter: p.isStreamOut(),
 	}); {
 	case v.final != nil && automatic:
 		return v.refusal
@@ -143,79 +139,18 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 		return refuse(wire.RoomClosed, "a host has removed the telephone or ended its meeting", "")
 	case v.refusal != nil || earlier.expired:
 		return nil
-	case automatic && slices.ContainsFunc(r.admission.access.listSessions(earlier.pass.Holder), earlier.isOvertakenBy):
+	case !isCurrent && automatic && len(r.admission.access.listSessions(earlier.pass.Holder)) > 0: // the client has abandoned this attempt
 		return &wire.Error{Code: wire.Conflict, Message: "a later attempt has already rejoined with this token", Cause: wire.CauseReplaced}
+	case !isCurrent:
+		return nil
 	}
 	j.continueAdmission(p, earlier)
 	return nil
 }
 
-// sendToken sends a session its role and a new rejoin token. The room's lock is held.
-func (j *roomRejoins) sendToken(sess *Session, token string) {
-	sess.sendEvent(&wire.RoleChanged{Role: sess.principal.Role, Pass: token})
-	sess.tokenSeq, sess.hasToken = sess.events.last, false
-	_, hasMissed := j.room.admission.removals.FindMissedToken(sess.principal.credential.Admission.Person)
-	if !sess.ended && (sess.link == nil || hasMissed) { // an earlier record must not outlive its role
-		j.noteAbsence(sess)
-	}
-}
-
-// isTokenUnacknowledged reports whether the client may lack the last token of sendToken. The room's lock is held.
-func (sess *Session) isTokenUnacknowledged() bool {
-	return sess.tokenSeq > sess.events.last-int64(len(sess.events.kept))
-}
-
-// noteAbsence records the rejoin token that a change of role or a reset of the links has issued to a session,
-// because its client is offline and may never receive it. The room's lock is held.
-func (j *roomRejoins) noteAbsence(sess *Session) {
-	a, p := &j.room.admission, &sess.principal
-	person := p.credential.Admission.Person
-	// A generation is the time of its reset. An application's token outlasts all of them.
-	isReissued := p.pass.Holder != person || min(p.credential.Links, sess.since.UnixMilli()-1) < a.access.links
-	if !isReissued || sess.hasToken || person == "" || sess.direct || isAudience(sess.broadcast, *p) || p.isIngest() || j.room.departed.Load() {
-		return
-	}
-	missed := removal.MissedToken{Holder: p.pass.Holder, Role: string(p.Role), Links: a.access.links}
-	if known, _ := a.removals.FindMissedToken(person); known != missed {
-		a.removals.record(a.removals.NewMissedRecord(person, missed, time.Now().UnixMilli()))
-		a.removals.saveLater()
-	}
-}
-
-// applyMissedToken replaces the claims of an outdated token with those of the one that its bearer has missed.
-// The room's lock is held.
-func (j *roomRejoins) applyMissedToken(e *earlierAdmission) {
-	a := &j.room.admission
-	r, replaced := a.removals.Find(e.pass.Holder)
-	if replaced && r.Cause != removal.RoleChanged || !replaced && e.credential.Links >= a.access.links {
-		return
-	}
-	person := e.credential.Admission.Person
-	for _, sess := range j.room.seated { // the client may have noticed the loss of its connection first
-		isDemoted := replaced && sess.principal.Role == wire.RoleParticipant // which ends its tokens at once
-		if sess.principal.credential.Admission.Person == person && (sess.link == nil || sess.isTokenUnacknowledged() && !isDemoted) {
-			j.noteAbsence(sess)
-		}
-	}
-	missed, ok := a.removals.FindMissedToken(person)
-	if ok && replaced {
-		e.pass.Holder, e.pass.Role = missed.Holder, wire.Role(missed.Role)
-	}
-	e.credential.Links = max(e.credential.Links, missed.Links)
-}
-
-// isOvertakenBy reports whether a client has used this token for a session, and is known to have received the
-// next one. Another attempt with it is then a request that the client has abandoned.
-func (e earlierAdmission) isOvertakenBy(sess *Session) bool {
-	return sess.confirmed && sess.principal.rejoinedWith == e.pass.ID
-}
-
 // continueAdmission makes a principal the bearer of an earlier token. The room's lock is held.
 func (j *roomRejoins) continueAdmission(p *Principal, e earlierAdmission) {
 	old := e.pass
-	if _, replaced := j.room.admission.removals.Find(old.Holder); replaced {
-		old.Role, old.Holder = wire.RoleParticipant, p.pass.Holder
-	}
 	// A participant who stayed through a reset of the links may have only the earlier join token.
 	// An application's token alone decides the role, and the key with which the session ends.
 	if p.application == nil && (p.Role != wire.RoleHost || p.credential.Links < e.credential.Links) {
@@ -226,12 +161,13 @@ func (j *roomRejoins) continueAdmission(p *Principal, e earlierAdmission) {
 		inherited.Links = e.credential.Links
 		p.Role, p.pass.Role, p.credential = old.Role, old.Role, inherited
 	}
-	p.admitted, p.rejoined, p.rejoinedWith, p.pass.Holder = true, true, old.ID, old.Holder
+	p.admitted, p.rejoined, p.pass.Holder = true, true, old.Holder
 	if e.credential.Admission.AtMs != 0 {
 		p.credential.Admission = e.credential.Admission
 	} else {
 		p.credential.Admission.Person = e.credential.Admission.Person
 	}
+	j.room.admission.successions.noteUse(p, e.serial)
 	if old.isInvited() {
 		p.pass.ID = j.room.admission.owner.markInvited(p.pass.ID, p.Account)
 	}

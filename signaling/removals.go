@@ -16,8 +16,10 @@ import (
 type roomRemovals struct {
 	room *room
 
-	removal.List     // of the policy's Barred
-	unsaved      int // calls of saveLater that the Directory has yet to see
+	removal.List // of the policy's Barred
+	// requested counts the calls of saveLater, and stored those that a write to the Directory has served.
+	requested, stored int
+	saving            bool // a goroutine is in saveAll
 
 	// departed has the identities of the latest sessions that have ended, the oldest first.
 	departed []*Session
@@ -64,42 +66,41 @@ func (m *roomRemovals) storeRecords(ctx context.Context) *wire.Error {
 func (m *roomRemovals) saveLater() { m.saveAfter(0) }
 
 func (m *roomRemovals) saveAfter(delay time.Duration) {
-	r := m.room
-	if m.unsaved++; m.unsaved > 1 {
-		return
+	if m.requested++; !m.saving {
+		m.saving = true
+		m.room.svc.work.Go(func() { m.saveAll(delay) })
 	}
-	r.svc.work.Go(func() {
+}
+
+// saveAll takes the room's lock.
+func (m *roomRemovals) saveAll(delay time.Duration) {
+	r := m.room
+	for {
 		time.Sleep(delay)
-		for {
-			r.mu.Lock()
-			requests := m.unsaved
-			r.mu.Unlock()
-			ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-			err := r.admission.writePolicy(ctx, func(*Door) {})
+		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+		err := r.admission.writePolicy(ctx, func(*Door) {})
+		cancel()
+		if r.svc.room(r.id) == r { // the Directory may have had further records
+			ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+			r.admission.sweeper.sweep(ctx)
 			cancel()
-			if r.svc.room(r.id) == r { // the Directory may have had further records
-				ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-				r.admission.sweeper.sweep(ctx)
-				cancel()
-			}
-			if err == nil {
-				r.mu.Lock()
-				m.unsaved -= requests
-				done := m.unsaved == 0
-				r.mu.Unlock()
-				if done {
-					return
-				}
-				continue
-			}
-			select {
-			case <-time.After(time.Second):
-			case <-r.svc.idle:
-				r.log.Warn("signaling: removals of a room not stored", slog.String("room", r.id), slog.Any("error", err))
-				return
-			}
 		}
-	})
+		r.mu.Lock()
+		m.saving = m.stored < m.requested
+		done := !m.saving
+		r.mu.Unlock()
+		if done {
+			return
+		} else if err == nil {
+			continue
+		}
+		select {
+		case <-time.After(time.Second):
+		case <-r.svc.idle:
+			r.log.Warn("signaling: removals of a room not stored", slog.String("room", r.id), slog.Any("error", err))
+			return
+		}
+	}
 }
 
 // listSessionRecords returns the records that end the rejoin and resume tokens of a session.
@@ -233,7 +234,7 @@ func (m *roomRemovals) keepUntilStored() {
 	isStored := func() bool {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		return m.unsaved == 0 || r.departed.Load()
+		return m.stored == m.requested || r.departed.Load()
 	}
 	if isStored() || !r.retain() {
 		return

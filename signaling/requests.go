@@ -30,7 +30,7 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 	sess.turn <- struct{}{}
 	defer func() { <-sess.turn }()
 
-	frame, refusal := sess.executed(l, f.ID)
+	frame, refusal := sess.executed(l, f)
 	switch {
 	case refusal != nil:
 		l.reply(f.ID, &wire.Failure{Error: *refusal})
@@ -86,16 +86,18 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 }
 
 // executed looks a request up among the executed ones.
-func (sess *Session) executed(l *Link, id int64) ([]byte, *wire.Error) {
+func (sess *Session) executed(l *Link, f wire.Frame) ([]byte, *wire.Error) {
 	sess.room.mu.Lock()
 	defer sess.room.mu.Unlock()
 	if sess.ended || sess.link != l {
 		return nil, sessionGone()
 	}
-	sess.confirmed = true
-	frame, spent := sess.replies.find(id)
+	if _, leaves := f.Request.(*wire.Leave); !leaves { // any other request follows join.ok
+		sess.room.admission.successions.acknowledge(sess, 0)
+	}
+	frame, spent := sess.replies.find(f.ID)
 	if spent {
-		return nil, refuse(wire.Conflict, fmt.Sprintf("request id %d was already used", id), "use increasing request ids")
+		return nil, refuse(wire.Conflict, fmt.Sprintf("request id %d was already used", f.ID), "use increasing request ids")
 	}
 	return frame, nil
 }
@@ -216,7 +218,7 @@ func (sess *Session) acknowledge(seq int64) {
 	sess.events.forget(seq)
 	if seq <= sess.events.last {
 		sess.replies.forget(seq)
-		sess.hasToken = sess.hasToken || 0 < sess.tokenSeq && sess.tokenSeq <= seq
+		sess.room.admission.successions.acknowledge(sess, seq)
 	}
 }
 

@@ -41,6 +41,7 @@ func newRestoration(s *Service, id string, st *roomState, endpoints map[sfu.Part
 	for i, b := range st.bodies {
 		x.bodies[i] = wire.NewBody(bytes.Clone(b)) // copied, so that one event does not keep the whole checkpoint in memory
 	}
+	r.vacancy.holdsRecording = true // see Standby.activate
 	r.closed, r.recording, r.metadata = st.closed, st.recording, st.metadata
 	if st.admission != nil {
 		r.admission.loaded = true
@@ -216,6 +217,7 @@ func (x *restoration) resume(now time.Time) {
 	for _, sess := range x.lost {
 		sess.end(ending{reason: wire.LeftError, code: wire.CloseExpired, text: "media was lost"})
 	}
+	r.vacancy.apply()
 	for _, p := range slices.Sorted(maps.Keys(x.endpoints)) {
 		if err := x.endpoints[p].Close(); err != nil {
 			_ = r.svc.public(err, "close an endpoint without a session")

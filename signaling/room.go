@@ -17,7 +17,7 @@ import (
 )
 
 // room is a live meeting. It owns the roster and delivers events; each feature is a component with
-// its own state. It exists while a session, a waiting client or a viewer holds a reference to it.
+// its own state. It exists while a session, a waiting client, a viewer or its vacancy holds a reference to it.
 type room struct {
 	svc   *Service
 	id    string
@@ -50,6 +50,7 @@ type room struct {
 	encryption roomEncryption
 	calls      roomCalls
 	starter    recordingStarter
+	vacancy    roomVacancy
 }
 
 func newRoom(s *Service, id string) *room {
@@ -62,12 +63,13 @@ func newRoom(s *Service, id string) *room {
 	r.admission = roomAdmission{room: r, updating: make(chan struct{}, 1), guard: roomGuard{room: r}, owner: ownerRules{room: r}, merge: roomMerge{room: r}}
 	r.admission.access = roomAccess{room: r, knocks: map[string]credential.Credential{}}
 	r.admission.removals.room, r.admission.rejoins.room, r.admission.sweeper.room = r, r, r
+	r.admission.successions.room = r
 	r.lobby = roomLobby{room: r, links: map[string]*Link{}}
 	r.encryption = roomEncryption{room: r, updating: make(chan struct{}, 1), capable: map[string]*Session{}}
 	r.encryption.fallback = roomFallback{room: r, withheld: map[*Session]bool{}, deferred: map[*Session][]string{}, cleanAt: map[*Session]time.Time{}}
 	r.chat.polls.room, r.chat.whiteboards.room = r, r
 	r.chat.room, r.reactions.room, r.breakouts.room, r.broadcast.room, r.broadcast.link.room = r, r, r, r, r
-	r.broadcast.captioner.room, r.starter.room = r, r
+	r.broadcast.captioner.room, r.starter.room, r.vacancy.room = r, r, r
 	return r
 }
 
@@ -116,6 +118,7 @@ func (r *room) disconnectAll(ctx context.Context, knocks wire.LobbyState, how en
 	for _, sess := range members {
 		sess.end(how)
 	}
+	r.vacancy.apply()
 }
 
 // sendToAll sends an event to all participants of a breakout at once. The lock is held.
@@ -233,9 +236,6 @@ func (r *room) unseat(m *Session, how ending) {
 	r.calls.cancelAll(m)
 	r.admission.guard.noteDeparture(m)
 	r.admission.removals.noteDeparture(m)
-	if reason == wire.LeftExpired {
-		r.admission.rejoins.noteAbsence(m)
-	}
 	m.departed(reason)
 	r.lobby.updateHosted()
 	if len(r.seated) == 0 && r.lingers != nil {

@@ -173,6 +173,9 @@ func (s *Service) Close() error {
 			sess.end(ending{reason: wire.LeftError})
 			<-sess.gone // somebody else may be at it
 		}
+		for _, m := range NewHandovers(s).Meetings() {
+			m.room.vacancy.apply()
+		}
 		s.work.Wait()
 	})
 	s.lives.finish()

@@ -49,11 +49,9 @@ type Session struct {
 	breakoutID string
 	captions   sessionCaptions
 
-	resumeID  int64 // of the latest resume that succeeded
-	confirmed bool  // the client has shown that it received join.ok
-	tokenSeq  int64 // of the last event with a rejoin token
-	hasToken  bool  // the client has acknowledged that event
-	isEnding  bool  // it is ending the meeting, and its reply is not queued yet
+	resumeID int64 // of the latest resume that succeeded
+	tokens   sessionTokens
+	isEnding bool // it is ending the meeting, and its reply is not queued yet
 
 	seated  bool
 	ended   bool
@@ -119,6 +117,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 		return refusal
 	}
 	p.callMember, p.wrapsV2, p.decodesAV1 = r.CallMember, declaresViewersV2(r), declaresAV1(r)
+	p.resumesRecording = declaresRecordingResumption(r)
 	p.resumeAdmission(room, r)
 	if p.telephone.is || p.rejoined {
 		p.resumption.replacing = endPreviousSessions(room, p)
@@ -249,13 +248,14 @@ func (s *Service) authenticate(ctx context.Context, token, pass string, automati
 			return p, nil, refusal
 		}
 	}
+	r.vacancy.yieldTo(ctx, p)
 	return p, r, nil
 }
 
 // terms is what a new seat comes with.
 type terms struct {
 	secret string // that resume needs
-	pass   string
+	pass   rejoinToken
 	bound  credential.Credential // of the rejoin token
 	ice    []wire.ICEServer
 	data   bool // may have data channels
@@ -273,7 +273,7 @@ func (s *Service) terms(ctx context.Context, r *room, p Principal) (t terms, ref
 	r.mu.Lock()
 	t.bound = r.admission.access.bind(p.credential)
 	r.mu.Unlock()
-	if t.pass, err = r.admission.access.issueRejoinToken(ctx, p.pass, p.credential); err != nil {
+	if t.pass, err = r.admission.successions.issueToken(ctx, p.pass, p.credential); err != nil {
 		return t, s.public(err, "issue a rejoin token")
 	}
 	return t, nil
@@ -314,12 +314,13 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	}
 	r.lobby.decisions.RemoveHolder(sess.principal.Person())
 	sess.media.endpoint, sess.seated, sess.link = endpoint, true, l
+	sess.tokens.noteJoin(sess.principal, t.pass)
 	ok := &wire.JoinOK{
 		Version: wire.Version, Session: sess.id, ResumeToken: t.secret, Participant: string(sess.participant), Role: sess.principal.Role,
 		Room: r.id, Limits: sess.svc.cfg.limits(), ICEServers: t.ice,
 		ResumeWindowMs: int(sess.svc.cfg.ResumeWindow / time.Millisecond), HeartbeatMs: int(sess.svc.cfg.Heartbeat / time.Millisecond),
 		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil, RecordingSpaceLow: isSpaceLow(sess.svc.cfg.Recorder),
-		Pass: t.pass, Door: r.admission.policy.Door, Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
+		Pass: t.pass.text, Door: r.admission.policy.Door, Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
 		Encryption: r.encryption.group.State(), PERC: r.encryption.percMeeting() != "", Guard: r.admission.guard.describe(),
 		AdmittedBy: sess.principal.telephone.sponsor, Admission: sess.principal.telephone.admission,
 	}
@@ -385,7 +386,8 @@ func (sess *Session) takeOver(l *Link, reqID, lastSeq int64) (old *Link, missed 
 		return nil, 0, sessionGone()
 	}
 	old, sess.link, sess.remote = sess.link, l, l.remote
-	sess.resumeID, sess.confirmed = reqID, true
+	sess.resumeID = reqID
+	r.admission.successions.acknowledge(sess, lastSeq)
 	shownAbsent := sess.expiry != nil && !sess.expiry.hidden
 	if sess.expiry != nil {
 		sess.expiry.stop() // if it has fired, the next lines stop it
@@ -409,9 +411,6 @@ func (sess *Session) detach(l *Link) {
 	defer r.mu.Unlock()
 	if sess.link != l || sess.ended {
 		return
-	}
-	if sess.isTokenUnacknowledged() {
-		r.admission.rejoins.noteAbsence(sess)
 	}
 	sess.link = nil
 	sess.expiry = &resumeWait{deadline: time.Now().Add(sess.svc.cfg.ResumeWindow)}
@@ -442,6 +441,7 @@ func (sess *Session) end(how ending) {
 	r.broadcast.refreshProgram()
 	r.mu.Unlock()
 
+	r.vacancy.apply()
 	r.output.requestCheckpoint()
 	if how.reason == wire.LeftExpired {
 		sess.svc.counters.expired.Add(1)

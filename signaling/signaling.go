@@ -89,11 +89,15 @@ type Principal struct {
 	wrapsV2    bool   // the client can wrap keys for a viewer link of version 2
 	callMember string // see wire.Join.CallMember
 
+	resumesRecording bool // the client can bring its connector back after a reload
+
 	application *apptoken.Session // nil unless an application signed the token; never changes
 
-	credential   credential.Credential
-	rejoined     bool   // it presented a valid rejoin token; used only during the join
-	rejoinedWith string // the ID of that token
+	credential credential.Credential
+
+	// Used only during the join.
+	rejoined        bool  // it presented a valid rejoin token
+	presentedSerial int64 // of that token
 }
 
 // Person returns an id that is the same for all consecutive sessions of one person in the room, and
@@ -166,6 +170,7 @@ type Config struct {
 	Directory          Directory
 	ICE                ICEServers         // none
 	Recorder           Recorder           // none: recording is disabled
+	RecordingHolder    RecordingHolder    // none: a recording ends with the last participant's session
 	Connector          Connector          // none: a recording makes the meeting fall back to plaintext
 	Streams            Streams            // NoStreams
 	Passes             Passes             // Auth if it implements Passes, otherwise NoPasses

@@ -82,7 +82,7 @@ func (r *region) start() {
 	for _, svc := range []**Service{&r.other, &r.svc} {
 		m := &movableMedia{media: media{r.media}, joined: joined}
 		cfg := r.cfg
-		cfg.Media, cfg.Recorder = m, m
+		cfg.Media, cfg.Recorder, cfg.RecordingHolder = m, m, m
 		*svc = labmust.Get(New(cfg, nil))(r.t)
 		m.owner, r.media.Observer = *svc, *svc
 	}
@@ -130,6 +130,10 @@ type sites struct {
 }
 
 func withSites(t *testing.T, ofApplication bool, test func(*testing.T, *sites)) {
+	withLimitedSites(t, ofApplication, 100, test)
+}
+
+func withLimitedSites(t *testing.T, ofApplication bool, participants int, test func(*testing.T, *sites)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &sites{t: t, tokens: &revocableTokens{Tokens: &Tokens{Signer: token.NewSigner(token.Seed{})}}}
 		db, ids := storetest.Open(t, storetest.SQLite.Fresh(t), Domain), id.NewRooms([32]byte{1})
@@ -137,7 +141,7 @@ func withSites(t *testing.T, ofApplication bool, test func(*testing.T, *sites)) 
 		start := func(name string) *region {
 			r := &region{nodePair: &nodePair{world: &world{t: t, tokens: s.tokens.Tokens, rooms: NewRooms(ids, db), room: room}}}
 			r.host = labmust.Get(s.tokens.IssueHost(t.Context(), room, time.Time{}))(t)
-			r.cfg = Config{Auth: s.tokens, Streams: s.tokens, Directory: r.rooms}
+			r.cfg = Config{Auth: s.tokens, Streams: s.tokens, Directory: r.rooms, Participants: participants}
 			r.rooms.copy.Store(roomcopy.New(roomcopy.Config{
 				Database: r, Region: name, Log: slog.Default(), IsCutOff: r.cut.Load,
 				HasMeeting: func(string) bool { return true }, Share: func(roomcopy.Entry) {},
@@ -200,7 +204,9 @@ type visitor struct {
 	isReleased bool
 
 	*client
-	pass string
+	pass      string
+	presented string // with its last join
+	lobbyPass string // from its last admission by a host
 }
 
 func (s *sites) newVisitor(name string) *visitor { return &visitor{sites: s, name: name} }
@@ -240,7 +246,7 @@ func (v *visitor) attemptJoin(at *region, automatic bool) wire.Code {
 		return failure.Error.Code
 	}
 	c.join = reply.(*wire.JoinOK)
-	v.client, v.pass = c, c.join.Pass
+	v.client, v.presented, v.pass = c, v.pass, c.join.Pass
 	return entered
 }
 
@@ -281,6 +287,7 @@ func (v *visitor) knockAndEnter(at *region, host *visitor) wire.Code {
 	must[*wire.AdmitOK](host.client, &wire.Admit{Knocks: []string{knock}})
 	see[*wire.Lobby](c)
 	v.pass = see[*wire.Lobby](c).Pass
+	v.lobbyPass = v.pass
 	c.disconnect()
 	return v.enter(at)
 }

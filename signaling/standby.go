@@ -199,6 +199,7 @@ func (s *Standby) activate(ctx context.Context) (*room, error) {
 
 	var endpoints map[sfu.ParticipantID]Endpoint
 	if s.conference != nil {
+		svc.holdRecording(s.room, true) // until the room's state is read
 		local, err := s.conference.Activate(ctx)
 		if err != nil {
 			if len(local) > 0 {

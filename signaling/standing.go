@@ -25,6 +25,13 @@ type standingSubscription struct {
 	pending []string // tracks
 	all     bool     // every track of the session's breakout room is pending
 	running bool     // a goroutine will apply them
+	// renewals counts the calls of markAll, which an application that is under way has not seen.
+	renewals int
+}
+
+func (s *standingSubscription) markAll() {
+	s.pending, s.all = nil, s.terms.isActive()
+	s.renewals++
 }
 
 // standingTerms is a wire.Standing as the checkpoint has it.
@@ -52,7 +59,8 @@ func (m *mediaSession) setStanding(ctx context.Context, q *wire.Standing) *wire.
 		terms.HasView, terms.Width, terms.Height = true, v.Width, v.Height
 	}
 	m.room.mu.Lock()
-	m.standing.terms, m.standing.all = terms, terms.isActive()
+	m.standing.terms = terms
+	m.standing.markAll()
 	m.room.mu.Unlock()
 	return m.applyStanding(ctx)
 }
@@ -70,7 +78,7 @@ func (m *mediaSession) announceTracks(tracks []*wire.Track) {
 			}
 		}
 		if len(s.pending) > maxPendingTracks {
-			s.pending, s.all = nil, true
+			s.markAll()
 		}
 		other.media.startStanding()
 	}
@@ -78,7 +86,7 @@ func (m *mediaSession) announceTracks(tracks []*wire.Track) {
 
 // renewStanding follows a move to another breakout room. The room's lock is held.
 func (m *mediaSession) renewStanding() {
-	m.standing.all = m.standing.terms.isActive()
+	m.standing.markAll()
 	m.startStanding()
 }
 
@@ -108,23 +116,24 @@ func (m *mediaSession) runStanding() {
 // applyStanding subscribes to the pending tracks. The caller has the session's turn, and is in an operation.
 func (m *mediaSession) applyStanding(ctx context.Context) *wire.Error {
 	m.room.mu.Lock()
-	endpoint, taken := m.endpoint, m.standing
+	s := &m.standing
+	endpoint, taken, renewals := m.endpoint, len(s.pending), s.renewals
 	tracks, views := m.listPending()
-	m.standing.pending, m.standing.all = nil, false
 	m.room.mu.Unlock()
-	if endpoint == nil || len(tracks) == 0 {
-		return nil
+	var refusal *wire.Error
+	if endpoint != nil && len(tracks) > 0 {
+		refusal = m.subscribeWithViews(ctx, endpoint, tracks, views)
 	}
-	refusal := m.subscribeWithViews(ctx, endpoint, tracks, views)
+	m.room.mu.Lock()
+	defer m.room.mu.Unlock()
 	if refusal != nil {
-		m.room.mu.Lock()
-		defer m.room.mu.Unlock()
-		m.standing.pending, m.standing.all = append(taken.pending, m.standing.pending...), taken.all || m.standing.all
 		time.AfterFunc(standingRetry, func() {
 			m.room.mu.Lock()
 			defer m.room.mu.Unlock()
 			m.startStanding()
 		})
+	} else if s.renewals == renewals { // only now, because a checkpoint may be taken while an edge is asked
+		s.pending, s.all = append([]string(nil), s.pending[taken:]...), false
 	}
 	return refusal
 }

@@ -1,6 +1,7 @@
 package signaling
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -91,4 +92,30 @@ func TestStandingSubscriptionSurvivesATakeover(t *testing.T) {
 		cy := p.member("Cy", false, mic)
 		ann.expectSubscribed(bob.getTrack(0), cy.getTrack(0))
 	})
+}
+
+// The checkpoint is taken while an edge is asked to subscribe, and the owner fails before the edge has the command.
+func TestStandingSubscriptionUnderWaySurvivesATakeover(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, p *nodePair) {
+		ann := p.member("Ann", false)
+		ann.stand(wire.Standing{Audio: true})
+		sess := p.svc.room(p.room).member(ann.join.Participant)
+		edge := stalledEdge{sess.media.endpoint, make(chan struct{})}
+		sess.media.endpoint = edge
+		bob := p.member("Bob", false, mic)
+		ann.expectSubscribed()
+		p.failOver(p.replicate())
+		close(edge.fails)
+		ann.expectSubscribed(bob.getTrack(0))
+	})
+}
+
+type stalledEdge struct {
+	Endpoint
+	fails chan struct{}
+}
+
+func (e stalledEdge) Subscribe(ctx context.Context, _ []sfu.TrackID) error {
+	Yield(ctx, func() { <-e.fails })
+	return errors.New("the link to the edge is closed")
 }

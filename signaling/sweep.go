@@ -69,6 +69,7 @@ func (s *roomSweeper) sweep(ctx context.Context) {
 	r.mu.Lock()
 	list := s.listPresences(ctx)
 	r.admission.removals.recordPresence()
+	r.admission.successions.recordPresence()
 	r.mu.Unlock()
 	var refused []presence
 	for _, p := range list {

@@ -164,6 +164,8 @@ type Mute struct {
 type RecordStart struct {
 	// Record only through the connector, so that the request never causes a fallback.
 	ConnectorOnly bool `json:"connectorOnly,omitempty"`
+	// Continue the encrypted recording that this host left as the meeting's last participant.
+	Resume bool `json:"resume,omitempty"`
 }
 
 // RecordStop stops the recording. Hosts only.

@@ -96,7 +96,7 @@ func newNodeConfig(cfg Config) (sfu.Config, error) {
 		Public:        cfg.Public.ListForMedia(),
 		Secret:        secret,
 		MaxSessions:   media.MaxSessions,
-		MaxEndpoints:  media.MaxParticipants + media.MaxViewers,
+		MaxEndpoints:  media.MaxParticipants + signaling.HostReserve + media.MaxViewers,
 		Loudest:       media.Loudest,
 		Videos:        media.Videos,
 		NoData:        !media.Data,

@@ -126,6 +126,7 @@ func Open(cfg Config) (_ *Meetings, err error) {
 		}
 		closers.Add(m.Recorder.Close)
 		signals.Recorder, signals.Connector = newTranscriber(cfg, media, &m.recordingSpaceLow), cfg.Connector
+		signals.RecordingHolder = media
 	}
 	signals.Policy = struct {
 		signaling.Policy

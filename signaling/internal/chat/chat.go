@@ -116,6 +116,17 @@ func (l *Log) History(breakout string) (lines []wire.ChatLine, truncated bool) {
 	return lines, l.truncated
 }
 
+// IsEmpty reports whether the log has no message.
+func (l *Log) IsEmpty() bool { return len(l.messages) == 0 }
+
+// DeleteBefore removes the messages that precede a result of MarkPosition.
+func (l *Log) DeleteBefore(position int64) {
+	for len(l.messages) > 0 && ParsePosition(l.messages[0].ID) < position {
+		l.removeAt(0)
+		l.truncated = false
+	}
+}
+
 // ReplaceAuthor transfers all messages of one author to another.
 func (l *Log) ReplaceAuthor(from, to string) {
 	for i := range l.messages {

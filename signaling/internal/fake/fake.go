@@ -24,6 +24,7 @@ type Media struct {
 	endpoints map[sfu.ParticipantID]*Endpoint
 	tracks    int
 	recording map[string]string // by conference: who began it
+	held      map[string]bool   // by conference
 	fail      map[string]error
 	block     map[string]chan struct{}
 	blocked   chan string
@@ -33,7 +34,7 @@ type Media struct {
 func New() *Media {
 	return &Media{
 		endpoints: map[sfu.ParticipantID]*Endpoint{}, recording: map[string]string{}, fail: map[string]error{}, block: map[string]chan struct{}{},
-		blocked: make(chan string, 16),
+		blocked: make(chan string, 16), held: map[string]bool{},
 	}
 }
 
@@ -155,12 +156,43 @@ func (m *Media) StopRecording(ctx context.Context, conference string) error {
 	return nil
 }
 
+// HoldRecording sets whether a recording outlasts the conference's last endpoint.
+func (m *Media) HoldRecording(_ context.Context, conference string, held bool) error {
+	m.mu.Lock()
+	m.held[conference] = held
+	m.mu.Unlock()
+	m.endIfEmpty(conference)
+	return nil
+}
+
+// IsRecording reports whether a conference is being recorded.
+func (m *Media) IsRecording(conference string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, ok := m.recording[conference]
+	return ok
+}
+
+func (m *Media) endIfEmpty(conference string) {
+	m.mu.Lock()
+	continues := m.held[conference]
+	for _, e := range m.endpoints {
+		continues = continues || e.conference == conference
+	}
+	m.mu.Unlock()
+	if !continues {
+		m.EndRecording(conference, "emptied")
+	}
+}
+
 // EndRecording ends a conference's recording for a reason of package record.
 func (m *Media) EndRecording(conference, reason string) {
 	m.mu.Lock()
-	by := m.recording[conference]
+	by, ok := m.recording[conference]
 	delete(m.recording, conference)
-	m.mu.Unlock()
+	if m.mu.Unlock(); !ok {
+		return
+	}
 	m.Observer.Event(sfu.Event{Conference: conference, Type: sfu.EventRecording, Recording: &sfu.Recording{By: by, StartedAt: time.UnixMilli(1000), Reason: reason}})
 }
 
@@ -498,8 +530,9 @@ func (e *Endpoint) Close() error {
 		return err
 	}
 	e.media.mu.Lock()
-	defer e.media.mu.Unlock()
 	delete(e.media.endpoints, e.id)
+	e.media.mu.Unlock()
+	e.media.endIfEmpty(e.conference)
 	return nil
 }
 

@@ -90,3 +90,11 @@ func (r *roster) ReplaceRecorder(id, successor string) {
 		*m = member{id: successor, sponsor: m.sponsor}
 	}
 }
+
+// ReplaceSponsor gives a connector another sponsor. Its KeyPackage, which names the previous one, is void.
+func ReplaceSponsor(g *Group, id, sponsor string) {
+	ResetConnector(g, id)
+	if m := g.find(id); m != nil {
+		m.sponsor = sponsor
+	}
+}

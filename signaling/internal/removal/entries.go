@@ -15,6 +15,10 @@ import (
 //	at:MS:CAUSE:KEY                        the time and cause of any other record
 //	side:REGION:SINCE:UNTIL:EPOCH:FLAGS    a Side
 //	forgotten:MS                           see List.IsForgotten
+//
+// A Succession has the form of a record that release 1.2.0 keeps and ignores:
+//
+//	at:MS:stayed:tokens:PERSON:HOLDER:ROLE:LINKS:ROLESINCE:OLDEST
 const (
 	endedPrefix     = "ended:"
 	detailPrefix    = "at:"
@@ -41,7 +45,9 @@ func Parse(entries []string, now time.Time) (l List) {
 		}
 	}
 	for _, r := range details {
-		if _, listed := l.records[r.Key]; listed || !isUser(r) { // an earlier release clears a user by its key alone
+		if person, s, ok := parseSuccession(r); ok {
+			l.AddSuccession(person, s)
+		} else if _, listed := l.records[r.Key]; listed || !isUser(r) { // an earlier release clears a user by its key alone
 			delete(l.records, r.Key)
 			l.Add(r)
 		}
@@ -113,6 +119,7 @@ func (s Side) format() string {
 // drop the first ones when they have too many.
 func (l List) Format(now time.Time) (entries []string) {
 	var released []string
+	entries = l.formatSuccessions(now)
 	for _, s := range l.pruneSides(now) {
 		entries = append(entries, s.format())
 	}

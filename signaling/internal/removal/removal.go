@@ -1,5 +1,5 @@
 // Package removal keeps what a room remembers about the people who may not simply come back: removals,
-// revocations, changes of role, and the rules of both sides of a partition.
+// revocations, replaced rejoin tokens, and the rules of both sides of a partition.
 //
 // Read a room's entries with [Parse], and store the result of [List.Format].
 //
@@ -90,6 +90,8 @@ type List struct {
 	records map[string]Record
 	users   map[string]int64 // the time of the records with userPrefix, by hash
 	sides   []Side
+	// successions has the state of the rejoin tokens, by person.
+	successions map[string]Succession
 	// forgottenMs is the time of the latest record that was dropped.
 	forgottenMs int64
 }
@@ -141,6 +143,9 @@ func (l *List) Merge(other, base List) {
 	}
 	for _, s := range other.sides {
 		l.AddSide(s)
+	}
+	for person, s := range other.successions {
+		l.AddSuccession(person, s)
 	}
 	l.forgottenMs = max(l.forgottenMs, other.forgottenMs)
 }

@@ -78,8 +78,26 @@ func TestMergeDoesNotRestoreAClearedAccount(t *testing.T) {
 	}
 }
 
+func TestSuccessionsMergeInAnyOrder(t *testing.T) {
+	at := now.UnixMilli()
+	var site, center List
+	site.AddSuccession("h_a", Succession{Oldest: 5, Holder: "h_c", Role: "participant", RoleSince: 4, AtMs: at - 1})
+	center.AddSuccession("h_a", Succession{Oldest: 3, Links: 9, Holder: "h_b", Role: "host", RoleSince: 2, AtMs: at})
+	for _, pair := range [][2]List{{site, center}, {center, site}} {
+		l := store(pair[0], now)
+		l.Merge(pair[1], List{})
+		if got, _ := store(l, now).FindSuccession("h_a"); got != (Succession{5, 9, "h_c", "participant", 4, at}) {
+			t.Errorf("%+v", got)
+		}
+		if entries := l.Format(now.Add(tokenAge + time.Second)); len(entries) != 0 {
+			t.Errorf("%q outlast the tokens", entries)
+		}
+	}
+}
+
 func FuzzEntries(f *testing.F) {
 	f.Add("h_a at:1800000000000:host:h_a side:r:1:1800000000000:3:swl forgotten:4 subject:x:1800000000000 ended:h_b removed:u")
+	f.Add("at:1800000000000:stayed:tokens:h_a:h_b:host:1:2:3 at:1800000000000:stayed:stayed:h_c:h_d:host:4")
 	f.Fuzz(func(t *testing.T, text string) {
 		stored := store(Parse(strings.Fields(text), now), now)
 		stored.Add(Record{SubjectKey("new"), ByAdmin, stored.GetNextTime("new", now)})
