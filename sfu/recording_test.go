@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
@@ -156,5 +157,23 @@ func TestRecordingAfterHandover(t *testing.T) {
 	g.recording(false)
 	if m := manifest(t, dir, state.ID); len(m.Tracks) != 1 || m.Tracks[0].Name != "Ann" {
 		t.Errorf("%+v", m.Tracks)
+	}
+}
+
+func TestHeldRecordingWaitsAcrossATakeover(t *testing.T) {
+	dir := t.TempDir()
+	f, g := start(t, inCluster(t), recorder(t, t.TempDir())), start(t, inCluster(t), recorder(t, dir))
+	ann := f.join("ann", mic)
+	ann.answer(1)
+	must.Get(f.node.Conference("room").StartRecording(f.ctx, sfu.RecordOptions{By: "ann"}))(t)
+	must.Succeed(t, f.node.Conference("room").HoldRecording(f.ctx, true), ann.Close())
+
+	standby, conference := must.Get(g.node.Import(g.ctx, f.export(sfu.Copy)))(t), g.node.Conference("room")
+	must.Succeed(t, conference.HoldRecording(g.ctx, true))
+	must.Get(standby.Activate(g.ctx))(t)
+	must.Get(conference.Recording(g.ctx))(t)
+	must.Succeed(t, conference.HoldRecording(g.ctx, false))
+	if ended := g.recording(false); ended.Reason != string(record.Emptied) {
+		t.Errorf("%+v", ended)
 	}
 }

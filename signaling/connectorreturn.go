@@ -36,6 +36,11 @@ func (c *roomConnector) awaitReturn(untilMs int64) {
 	c.awaitsUntilMs = untilMs + returnMargin.Milliseconds()
 }
 
+// noteReturn ends the wait soon, because the meeting goes on and cannot be recorded meanwhile. The room's lock is held.
+func (c *roomConnector) noteReturn() {
+	c.awaitsUntilMs = min(c.awaitsUntilMs, time.Now().Add(connectorLossTimeout).UnixMilli())
+}
+
 // isAwaitingReturn needs the room's lock.
 func (c *roomConnector) isAwaitingReturn() bool { return time.Now().UnixMilli() < c.awaitsUntilMs }
 

@@ -78,6 +78,9 @@ func (v *roomVacancy) noteArrival(sess *Session) {
 	case !v.state.isOpen():
 	case returns || !v.state.Left && (p.Role == wire.RoleHost || sess.direct || p.isIngest()): // an encoder has no rejoin token
 		v.state = vacancyState{}
+		if c := r.encryption.connector; c != nil {
+			c.noteReturn()
+		}
 		r.svc.work.Go(v.apply)
 	default:
 		r.chat.history.hideBefore(sess, v.state.Position)

@@ -133,7 +133,7 @@ type Media struct {
 	ShedLoad        bool     `toml:"shed_load" doc:"Protect running meetings when the media threads, the CPU quota or the uplink near their limit: refuse new meetings, then reduce the video of the newest, then refuse joins. If false, only max_sessions limits the load."`
 	UplinkMbps      int      `toml:"uplink_mbps" doc:"What this node can send, in Mbit/s. New meetings are refused at 80 % of it. 0 takes the speed of the network device or of its traffic shaper; set it if the limit is elsewhere, as in a router or at a cloud provider."`
 	KernelFanOut    bool     `toml:"kernel_fan_out" doc:"Send media through an eBPF program, which saves CPU time. Needs Linux 6.1 and CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON; otherwise sockets are used. Set it to false if the host's firewall must count or limit every outgoing packet."`
-	MaxParticipants int      `toml:"max_participants" doc:"Maximum number of participants per meeting."`
+	MaxParticipants int      `toml:"max_participants" doc:"Maximum number of participants per meeting. A full meeting has four more places for hosts."`
 	MaxViewers      int      `toml:"max_viewers" doc:"Maximum number of broadcast (WHEP) viewers per meeting. Viewers are not participants, but count toward max_sessions."`
 	MaxAccountRooms int      `toml:"max_rooms_per_account" doc:"Maximum number of rooms that one account creates in 24 hours, and of its rooms that have a meeting code. 0 means no limit."`
 	Loudest         int      `toml:"loudest" doc:"Number of active speakers whose audio is forwarded to each participant when more microphones than that are on. Pinned participants are heard in addition."`

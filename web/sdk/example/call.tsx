@@ -13,6 +13,7 @@ export function useMeeting(server: string, name: string, token: () => Promise<st
     const saved = `rejoin ${location.hash}`
     const next = new Meeting({ server, token, name, microphone: true, camera: true, encryption: 'required', rejoinToken: sessionStorage.getItem(saved) ?? '' })
     next.on('change', render)
+    next.on('rejoinToken', (rejoinToken) => sessionStorage.setItem(saved, rejoinToken))
     next.on('recordingEnded', ({ reason }) => setWarning(reason === 'stopped' ? '' : `The recording has ended (${reason}).`))
     next.on('lobby', (state) => setNotice(state ? 'Please wait to be admitted.' : ''))
     next.on('keyHolder', ({ name }) => setNotice(`${name} can see and hear this meeting.`))
@@ -22,7 +23,7 @@ export function useMeeting(server: string, name: string, token: () => Promise<st
       setMeeting(undefined)
       setNotice(over === 'replaced' ? 'This link was opened somewhere else.' : 'The visit is over.')
     })
-    next.join().then(() => sessionStorage.setItem(saved, next.rejoinToken), (error) => error.code === 'interrupted' || setNotice(error.code === 'turned_away' ? 'The visit is over.' : error.message))
+    next.join().catch((error) => error.code === 'interrupted' || setNotice(error.code === 'turned_away' ? 'The visit is over.' : error.message))
     setMeeting(next)
     return () => next.leave()
   }, [server, name, token])

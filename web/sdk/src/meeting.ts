@@ -79,7 +79,7 @@ export interface JoinOptions {
    */
   identityFingerprint?: string;
   /**
-   * An earlier {@link Meeting.rejoinToken}, with which a user who was admitted passes the waiting room
+   * The latest {@link Meeting.rejoinToken}, with which a user who was admitted passes the waiting room
    * again after a reload.
    */
   rejoinToken?: string;
@@ -99,6 +99,8 @@ export type Picture = 'camera' | 'screen';
 export type Events = {
   /** A property of the meeting changed; render again. Simultaneous changes emit one event. */
   change: Meeting;
+  /** There is a new {@link Meeting.rejoinToken}, and the previous one has ended. Keep it in `sessionStorage`. */
+  rejoinToken: string;
   /** The local participant entered or left the waiting room, or its state changed. */
   lobby: Lobby;
   /** The state of the signaling or media connection changed. */
@@ -204,7 +206,7 @@ export class Meeting {
       socket: socketOf(server), client: 'sdk/1', asksConsent: askConsent, identity: guestIdentity(server, identityFingerprint),
       token: async () => (typeof token === 'function' ? token() : token),
       pass: () => this.pass,
-      keep: (_, pass) => { this.pass = pass; },
+      keep: (_, pass) => { if (pass !== this.pass) this.emit('rejoinToken', this.pass = pass); },
       selectTracks: (state) => this.tracks.listSubscribed(state),
       wantsAllTracks: () => this.tracks.wantsAll(),
       ...(data && { data, observeEpochs: () => this.channels.startSession() }),
@@ -278,7 +280,7 @@ export class Meeting {
   /**
    * Hosts of an application's room only: records the encrypted meeting, as a video that only `key` decrypts.
    * Your back end makes a new key for each recording, with `createRecordingKey`. Resolves once the recording
-   * runs. It never ends the encryption, and it ends when this host leaves.
+   * runs. It never ends the encryption. It continues while others stay, and if this host reloads the page while alone.
    */
   startRecording(key: string): Promise<void> {
     return this.recorder.start(key);
@@ -304,7 +306,7 @@ export class Meeting {
   get permissions(): Permissions | null { return this.store.get().application?.permissions ?? null; }
   /** Whether the meeting is being recorded. Show it to every user. */
   get isRecorded(): boolean { return this.store.get().recording.active; }
-  /** A secret that proves this user's admission; '' before it. Keep it in `sessionStorage` for the option of that name. */
+  /** A secret that proves this user's admission; '' before it. The event of that name reports each new one. */
   get rejoinToken(): string { return this.pass; }
   /** Role of the local participant. */
   get role(): Role { return this.store.get().role; }

@@ -66,9 +66,11 @@ export class Recording {
 
   // Each leaf of a recorder gets the key, because it may be another connector or a restarted one.
   private followRecorder(): void {
+    const { me, screen, encryption, recording } = this.store.get();
+    const kept = screen === 'meeting' && recording.active ? this.room.recordingKey : null; // from before a reload
+    if (kept) this.attempt ??= { id: kept.id, fileKey: new Uint8Array(kept.fileKey), connector: '', hasKey: false, hasStarted: true, resolve() {}, reject() {} };
     const { attempt } = this;
     if (!attempt) return;
-    const { me, screen, encryption, recording } = this.store.get();
     if (screen !== 'meeting' || (attempt.hasStarted && !recording.active)) return this.finish(attempt, new Failure('interrupted', 'the recording has ended'));
     attempt.hasStarted = recording.active;
     if (attempt.hasStarted && attempt.hasKey) attempt.resolve();
@@ -99,7 +101,7 @@ export class Recording {
 
   /** The error matters only if `start` has not resolved. */
   private finish(attempt: Attempt, error: unknown): void {
-    if (this.attempt === attempt) this.attempt = null;
+    if (this.attempt === attempt) this.attempt = this.room.recordingKey = null;
     attempt.fileKey.fill(0);
     attempt.reject(error);
   }

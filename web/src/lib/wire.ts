@@ -426,6 +426,8 @@ export interface RecordStartRequest {
   type: "record.start";
   /** Record only through the connector, so that the request never causes a fallback. */
   connectorOnly?: boolean;
+  /** Continue the encrypted recording that this host left as the meeting's last participant. */
+  resume?: boolean;
 }
 
 /** RecordStopRequest stops the recording. Hosts only. */

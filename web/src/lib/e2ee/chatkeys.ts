@@ -33,8 +33,26 @@ async function encrypt(key: Uint8Array, aad: Uint8Array, plaintext: Uint8Array):
   return concat(nonce, await aead.encrypt(key, nonce, aad, plaintext));
 }
 
+function parseKeys(pairs: Uint8Array): [epoch: number, key: Uint8Array][] {
+  const keys: [number, Uint8Array][] = [];
+  for (const reader = new Reader(pairs); reader.left > 0;) keys.push([reader.integer(4), reader.take(keyBytes)]);
+  return keys;
+}
+
 export class ChatKeys {
   private readonly keys = new Map<number, Uint8Array>();
+  private earlier = new Map<number, Uint8Array>(); // of this tab's previous session; never used to encrypt
+
+  /** Takes the result of `serialize` from before a reload, unless the meeting has not reached those epochs and so is another one. */
+  restore(pairs: Uint8Array, meetingEpoch: number): void {
+    const keys = parseKeys(pairs);
+    if (keys.every(([epoch]) => epoch <= meetingEpoch)) this.earlier = new Map(keys);
+  }
+
+  /** Returns the pairs of epoch and key. */
+  serialize(): Bytes {
+    return concat(...[...new Map([...this.earlier, ...this.keys])].slice(-maxKeys).flatMap(([epoch, key]) => [integer(epoch, 4), key]));
+  }
 
   /** Takes ownership of the key. An epoch's first key stays. */
   add(epoch: number, key: Uint8Array): void {
@@ -47,7 +65,7 @@ export class ChatKeys {
 
   /** Encrypts all keys for new members. */
   async wrap(wrappingKey: Uint8Array): Promise<string> {
-    const plaintext = concat(...[...this.keys].flatMap(([epoch, key]) => [integer(epoch, 4), key]));
+    const plaintext = this.serialize();
     const wrapped = await encrypt(wrappingKey, noData, plaintext);
     plaintext.fill(0);
     return base64url(wrapped);
@@ -57,10 +75,7 @@ export class ChatKeys {
   async unwrap(wrappingKey: Uint8Array, wrapped: string, beforeEpoch: number): Promise<void> {
     const outer = new Reader(fromBase64(wrapped));
     const plaintext = await aead.decrypt(wrappingKey, outer.take(nonceBytes), noData, outer.take(outer.left));
-    for (const reader = new Reader(plaintext); reader.left > 0;) {
-      const [epoch, key] = [reader.integer(4), reader.take(keyBytes)];
-      if (epoch < beforeEpoch) this.add(epoch, key);
-    }
+    for (const [epoch, key] of parseKeys(plaintext)) if (epoch < beforeEpoch) this.add(epoch, key);
     plaintext.fill(0);
   }
 
@@ -76,14 +91,16 @@ export class ChatKeys {
     const reader = new Reader(fromBase64(sealed));
     const epoch = reader.integer(4);
     const nonce = reader.take(nonceBytes);
-    const key = this.keys.get(epoch);
+    const key = this.keys.get(epoch) ?? this.earlier.get(epoch);
     if (!key) return null;
     const plaintext = await aead.decrypt(key, nonce, concat(integer(epoch, 4), utf8(kind)), reader.take(reader.left));
     return { fields: parseObject(plaintext), nonce: hex(nonce) };
   }
 
   erase(): void {
-    for (const key of this.keys.values()) key.fill(0);
-    this.keys.clear();
+    for (const keys of [this.keys, this.earlier]) {
+      for (const key of keys.values()) key.fill(0);
+      keys.clear();
+    }
   }
 }

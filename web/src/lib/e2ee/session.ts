@@ -70,13 +70,13 @@ export class EncryptionSession {
   readonly telephones: TelephoneConsents;
   readonly connectors: ConnectorGuard;
   readonly viewerLinks: ViewerLinks;
+  readonly chatKeys = new ChatKeys();
   private readonly store: Store<State, Action>;
   private readonly hooks: SessionHooks;
   private readonly membership: Membership;
   private readonly transitions: Transitions;
   private readonly identities: Identities;
   private readonly alarmReporter: AlarmReporter;
-  private readonly chatKeys = new ChatKeys();
   private readonly rosterWatch = new RosterWatch();
   private readonly keyHolders = new KeyHolders();
   private shownHolders = '[]'; // as JSON

@@ -13,7 +13,7 @@ import { PlainSession } from '../e2ee/plainsession';
 import { SendConsent } from '../e2ee/sendconsent';
 import { EncryptionSession } from '../e2ee/session';
 import type { Capability } from '../e2ee/session';
-import { isWeaker, pinOfPolicy, withoutEncryption } from '../e2ee/status';
+import { isRecorder, isWeaker, pinOfPolicy, withoutEncryption } from '../e2ee/status';
 import { findCapability } from '../e2ee/support';
 import { reportWithholding } from '../e2ee/withholding';
 import { fileKeyPurpose } from '../filekey';
@@ -33,6 +33,8 @@ import type { Store } from '../store';
 import { trace } from '../trace';
 import { Subscriptions } from './subscriptions';
 import type { Selection } from './subscriptions';
+import { keepRemainder, takeRemainder } from './vacancy';
+import type { RecordingKey } from './vacancy';
 import { Views, viewsOf } from './views';
 import type { Shown } from './views';
 import { limits } from '../wire';
@@ -96,6 +98,8 @@ const isDatabaseOutage = ({ message }: Failure): boolean => message.includes('da
 export class Room {
   readonly sendConsent: SendConsent;
   readonly eventListeners = new Set<(e: ServerEvent) => void>(); // for features that keep their own state
+  /** The key of the recording that this client has started, once a recorder has it. It outlasts a reload. */
+  recordingKey: RecordingKey | null = null;
   private readonly store: Store<State, Action>;
   private readonly publishing: Publishing;
   private readonly sinks: AudioSinks;
@@ -119,6 +123,8 @@ export class Room {
   private readonly counts = { offers: 0, resumes: 0, rejoins: 0 };
   private resumeGrace: ReturnType<typeof setTimeout> | undefined;
   private lastPass = ''; // for a rejoin in a page that cannot use storage
+  private resumedRecording = false; // this session has asked for its recorder again
+  private spellings: string[] = []; // of the room: as the link has it, and as it is
   private automaticStay = -1; // the value of `stay` while this client rejoins by itself
   private accountRejoin = -1; // the value of `stay` while a signed-in participant rejoins
   private stay = 0; // counts up when a stay ends, so that what is late for it is noticed
@@ -237,7 +243,7 @@ export class Room {
     });
     this.signaling = signaling;
     this.encrypts = !!capability;
-    await signaling.join({ token, name, publish, transientReactions: true, data: this.entry.data, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, callMember: this.entry.findCallMember?.(), ...(pass && { pass }), ...(stay === this.automaticStay && { rejoin: true }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures, 'call-resumption', 'viewers-2', ...hasPassedAV1Test() ? ['av1'] : []] }) }, openTimeoutMs).catch((e: unknown) => {
+    await signaling.join({ token, name, publish, transientReactions: true, data: this.entry.data, ...(this.acceptsFallback && { unencrypted: true }), client: this.entry.client, callMember: this.entry.findCallMember?.(), ...(pass && { pass }), ...(stay === this.automaticStay && { rejoin: true }), ...(capability && { e2ee: e2eeVersion, features: [...clientFeatures, 'call-resumption', 'recording-resumption', 'viewers-2', ...hasPassedAV1Test() ? ['av1'] : []] }) }, openTimeoutMs).catch((e: unknown) => {
       throw failureOf(e).problem === 'e2ee_required' ? new Failure('e2ee_unsupported', failureOf(e).message) : e;
     });
   }
@@ -247,6 +253,7 @@ export class Room {
     this.stay++;
     this.inVain = 0;
     this.acceptsFallback = false;
+    this.keepForReturn();
     this.signaling?.leave();
     this.tearDown();
     this.sendConsent.reset();
@@ -388,6 +395,7 @@ export class Room {
     if (!this.encryption) throw new Failure('e2ee_no_key');
     const sealed = await this.encryption.connectors.seal(connector, fileKeyPurpose(recording), fileKey);
     await this.need().request('record.key', { connector, recording, sealed: base64url(sealed) });
+    this.recordingKey = { id: recording, fileKey: new Uint8Array(fileKey) };
   }
 
   async stopRecording(): Promise<void> {
@@ -468,10 +476,15 @@ export class Room {
     this.peerNow = peer;
     this.plain = plain;
     this.stopReporting = reportWithholding(this.store, (type, fields) => signaling.request(type, fields));
-    for (const room of [this.store.get().room, reply.room]) this.entry.keep(room, reply.pass); // as the link spells it, and as it is
-    this.lastPass = reply.pass;
+    this.spellings = [...new Set([...this.spellings.includes(reply.room) ? this.spellings : [], this.store.get().room, reply.room])];
+    this.keepPass(reply.pass);
     const before = this.store.get();
-    if (before.screen === 'meeting' && before.recording.active && !reply.recording?.active) this.hooks.recordingOver('interrupted', false);
+    globalThis.addEventListener?.('pagehide', this.keepForReturn);
+    const remainder = takeRemainder(reply.room);
+    const resumes = this.resumedRecording = remainder.sponsors && reply.recording.active;
+    this.recordingKey = resumes ? remainder.recordingKey : null;
+    this.encryption?.chatKeys.restore(remainder.chatKeys, offered?.epoch ?? 0);
+    if ((remainder.recorded || (before.screen === 'meeting' && before.recording.active)) && !reply.recording?.active) this.hooks.recordingOver('interrupted', false);
     this.store.dispatch({ type: 'joined', reply });
     if (this.encryption && offered) this.encryption.start(offered);
     else this.store.dispatch({ type: 'encryption', update: withoutEncryption(offered) });
@@ -484,9 +497,25 @@ export class Room {
     }, publish, reply.tracks);
     this.subscribe();
     this.readHistory(signaling);
+    if (resumes) this.requestRecording({ resume: true }).catch(() => (this.recordingKey = null));
     const { captionsIn } = this.store.get();
     if (captionsIn) signaling.request('captions', { language: captionsIn }).catch(() => undefined);
   }
+
+  private keepPass(pass: string): void {
+    this.lastPass = pass;
+    for (const room of this.spellings) this.entry.keep(room, pass);
+  }
+
+  // The meeting waits for its last participant, whose keys nobody else has.
+  private readonly keepForReturn = (): void => {
+    const { room, me, people, recording, encryption } = this.store.get();
+    if (!this.peerNow || people.some((p) => p.id !== me && isPerson(p))) return;
+    keepRemainder(room, {
+      chatKeys: this.encryption?.chatKeys.serialize() ?? new Uint8Array(), recorded: recording.active, recordingKey: this.recordingKey,
+      sponsors: recording.active && (this.resumedRecording || encryption.members.some((m) => isRecorder(m) && m.connector?.admittedBy === me)),
+    });
+  };
 
   private encrypt(signaling: Signaling, capability: Capability, reply: JoinOK): EncryptionSession {
     return new EncryptionSession(capability, this.store, reply, {
@@ -557,7 +586,8 @@ export class Room {
         this.playSound();
         break;
       case 'role':
-        this.entry.keep(before.room, this.lastPass = e.pass);
+        this.keepPass(e.pass);
+        this.signaling?.probe(); // the ping ends the previous token
         if (e.role === before.role) this.hooks.linksReset?.();
         else this.hooks.role(e.role);
         return;
@@ -565,6 +595,7 @@ export class Room {
         if (e.from !== before.me && before.panel !== 'chat') this.hooks.wrote(e.name, e.text);
         return;
       case 'recording': // that it begins is said by the mark itself
+        if (!e.recording.active) [this.recordingKey, this.resumedRecording] = [null, false];
         if (!e.recording.active && (before.recording.active || e.recording.ended === 'failed')) this.hooks.recordingOver(e.recording.ended ?? '', !!e.starterRemoved);
         return;
       case 'removed':
@@ -688,6 +719,7 @@ export class Room {
     if (people.some((p) => p.id === me && p.domain)) this.accountRejoin = stay;
     if (link === 'closing') this.signaling?.close();
     else this.signaling?.leave(); // or the others have the old seat beside the new one until it expires
+    this.keepForReturn();
     this.tearDown();
     if (link !== 'closing') this.store.dispatch({ type: 'link', link: 'rejoining' });
     if (media !== 'blocked') this.store.dispatch({ type: 'media', media: 'connecting' }); // else what is said about that stays
@@ -729,6 +761,7 @@ export class Room {
 
   private tearDown(): void {
     clearTimeout(this.resumeGrace);
+    globalThis.removeEventListener?.('pagehide', this.keepForReturn);
     this.store.dispatch({ type: 'retryIn', seconds: 0 });
     this.lobby?.leave();
     this.lobby = null;

@@ -103,6 +103,8 @@ export class Recorder {
     this.leaves++;
     if (!connector || screen !== 'meeting') return;
     const signedIn = Boolean(this.app.account.state.user);
+    const kept = this.app.room.recordingKey; // from before a reload
+    if (kept) this.own ??= { hasVideo: true, entry: Promise.resolve({ id: kept.id, fileKey: new Uint8Array(kept.fileKey) }) };
     if (!this.own && !signedIn) this.app.notice(t('recorder.guest'), 'warn');
     this.own ??= { hasVideo: false };
     if (signedIn || this.own.entry) this.delivery = this.deliverKey(this.own, connector, this.leaves);

@@ -433,7 +433,7 @@ export default {
   'notice.recording.saved': 'Recording stopped. Download it under More › Recordings.',
   'notice.recording.full': 'Recording stopped: the server is out of storage.',
   'notice.recording.failed': 'Recording stopped: the server could not save it.',
-  'notice.recording.interrupted': 'Recording stopped while the connection was lost.',
+  'notice.recording.interrupted': 'Recording stopped while you were disconnected.',
 
   'recordings.title': 'Recordings',
 
