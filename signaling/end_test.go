@@ -50,7 +50,6 @@ func TestEndMeetingReleasesTheConnector(t *testing.T) {
 	withConnector(t, func(w *world, host *client, c *stubConnector) {
 		host.admitConnector()
 		must[*wire.EndMeetingOK](host, &wire.EndMeeting{})
-		w.media.EndRecording(w.room, "emptied") // as the SFU does
 		synctest.Wait()
 		if rooms := w.svc.Rooms(); len(rooms) != 0 || !c.closed {
 			w.t.Errorf("rooms %+v, connector %+v", rooms, c)
