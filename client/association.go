@@ -67,6 +67,7 @@ func (a *association) createChannel(label string, init *webrtc.DataChannelInit) 
 
 // reopenChannels opens the channels that the application has not closed.
 func (s *session) reopenChannels() {
+	s.messages.noteInterruption()
 	for d := range s.channels.Range {
 		if err := d.(*dataChannel).create(s); err != nil {
 			s.log.Warn("client: reopening a data channel failed", slog.Any("error", err))

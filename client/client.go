@@ -274,8 +274,8 @@ func (c *Client) Stats() Stats {
 // detects the disconnect. Prefer Leave. Close returns after all of the client's goroutines have
 // exited, and may be called more than once.
 //
-// Close and Leave first wait up to 5 seconds for the server to take the reliable messages of
-// Encryption.Send, and return an error if some are still queued.
+// Close and Leave first wait up to 5 seconds for the server to confirm the reliable messages of
+// Encryption.Send, and return an error if a receiver may lack some.
 func (c *Client) Close() error {
 	err := c.messages.flush(context.Background(), c.done)
 	c.leaving.Store(true)

@@ -28,10 +28,14 @@ const (
 	epochTimeout     = 15 * time.Second
 	newMemberTimeout = 10 * time.Second
 	flushTimeout     = 5 * time.Second
+	inFlightTime     = 30 * time.Second // from sending a message to its last receiver, or to the news of its loss
 	pollInterval     = 10 * time.Millisecond
 )
 
-var errSendTimeout = errors.New("client: send message: no keys or no writable data channel within 15 seconds")
+var (
+	errSendTimeout = errors.New("client: send message: no keys or no writable data channel within 15 seconds")
+	errInterrupted = errors.New("client: a takeover, a rejoin or a slow receiver may have lost messages")
+)
 
 // Message is an end-to-end encrypted data message, as the TypeScript SDK's meeting.data exchanges.
 type Message struct {
@@ -56,6 +60,21 @@ type messageChannels struct {
 	senders map[string]chan *DataChannel // by prefix; each holds its channel, or nil, while no Send is using it
 
 	unflushed atomic.Pointer[DataChannel] // the channel of the last reliable message
+	sentAt    atomic.Pointer[time.Time]   // when that was sent
+	mayLack   atomic.Bool                 // a receiver may lack a reliable message
+}
+
+// isInFlight reports whether a reliable message may be on its way to a receiver.
+func (m *messageChannels) isInFlight() bool {
+	at := m.sentAt.Load()
+	return at != nil && time.Since(*at) < inFlightTime
+}
+
+// noteInterruption records an event that loses the messages in flight.
+func (m *messageChannels) noteInterruption() {
+	if m.isInFlight() {
+		m.mayLack.Store(true)
+	}
 }
 
 func (m *messageChannels) initialize() *messageChannels {
@@ -129,6 +148,7 @@ func (e *Encryption) Send(ctx context.Context, m Message) (err error) {
 	}
 	if !m.Lossy {
 		e.c.messages.unflushed.Store(channel)
+		e.c.messages.sentAt.Store(new(time.Now()))
 	}
 	return dc.Send(sealed)
 }
@@ -153,7 +173,7 @@ func (e *Encryption) awaitRecipients(ctx context.Context, to string) error {
 	return nil
 }
 
-// flush closes the reliable channel, and waits until the server has read all messages and closed its side.
+// flush closes the reliable channel, and waits for the server to close its side, which confirms the messages.
 func (m *messageChannels) flush(ctx context.Context, ended <-chan struct{}) error {
 	channel := m.unflushed.Swap(nil)
 	if channel == nil {
@@ -161,18 +181,24 @@ func (m *messageChannels) flush(ctx context.Context, ended <-chan struct{}) erro
 	}
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
-	_ = channel.Close() // its state shows the outcome
-	for channel.state.current.Load().ReadyState() != webrtc.DataChannelStateClosed {
+	channel.state.current.Load().OnError(func(error) { m.noteInterruption() }) // the end of the association closes it too
+	_ = channel.Close()                                                        // its state shows the outcome
+	for isClosed := false; !isClosed; {
+		// pion reports an error after it has changed the state, so a pause follows.
+		isClosed = channel.state.current.Load().ReadyState() == webrtc.DataChannelStateClosed
 		select {
 		case <-time.After(pollInterval):
 		case <-ended:
 			return nil
 		case <-ctx.Done():
-			if channel.Buffered() == 0 {
-				return nil
+			if !isClosed && (channel.Buffered() > 0 || m.isInFlight()) {
+				return fmt.Errorf("client: queued messages were discarded: %w", ctx.Err())
 			}
-			return fmt.Errorf("client: queued messages were discarded: %w", ctx.Err())
+			isClosed = true
 		}
+	}
+	if m.mayLack.Load() {
+		return errInterrupted
 	}
 	return nil
 }
@@ -212,6 +238,7 @@ func (e *sessionEncryption) noteSlowReceiver(event wire.Event) {
 		for key := range e.session.channels.Range {
 			if d := key.(*dataChannel); d.label == closed.Label {
 				d.lostReceiver.Store(true)
+				e.session.messages.noteInterruption()
 			}
 		}
 	}

@@ -56,11 +56,21 @@ func (e *endpoint) openData() error {
 		return fmt.Errorf("sfu: %w", err)
 	}
 	e.data = e.conf.data.Join(string(e.id), conn)
+	e.data.SetOfferRequester(e.requestOffer)
 	if e.group != nil { // else it is joining, and in the one without a name
 		e.data.SetCircle(e.group.name)
 	}
 	e.negotiation.addSection(&section{})
 	return nil
+}
+
+// requestOffer sends an offer although nothing has changed. Any goroutine may call it.
+func (e *endpoint) requestOffer() {
+	_ = (&Endpoint{e}).do(context.Background(), func(e *endpoint) error { // it fails if the data channels have ended
+		e.negotiation.needed = true
+		e.sendOffer()
+		return nil
+	})
 }
 
 // closeData ends the data channels, which the client hears of by the end of its transport, or not at all.
@@ -89,7 +99,9 @@ func (r *restoring) resumeData(e *endpoint) {
 	}
 	if e.data, err = e.conf.data.Resume(string(e.id), r.state.Circle, conn, interrupt, r.state.Data); err != nil {
 		_ = conn.Close()
+		return
 	}
+	e.data.SetOfferRequester(e.requestOffer)
 }
 
 // announceDataMove tells a participant that its data channels are being restarted, or else that they

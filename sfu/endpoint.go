@@ -178,6 +178,9 @@ func (e *endpoint) sendOffer() {
 	if restartICE {
 		e.transport.restartICE(e.shard, e.conf.succession.ranking)
 	}
+	if e.data != nil {
+		e.data.NoteOffer()
+	}
 	offer.ICE, offer.Fingerprint = e.transport.describeICE(e.conf.node), e.transport.fingerprint
 	e.conf.emit(Event{Participant: e.id, Type: EventOffer, Offer: offer})
 }
@@ -198,7 +201,9 @@ func (e *endpoint) applyAnswer(number int, a *Answer) error {
 	if err != nil {
 		return err
 	}
-	e.transport.remote = remote
+	if e.transport.remote = remote; e.data != nil {
+		e.data.NoteAnswer()
+	}
 	if e.negotiation.applyAnswer(g) {
 		e.slotEvents.changed = true
 	}

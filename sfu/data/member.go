@@ -48,6 +48,7 @@ type Member struct {
 	next     uint16        // not used yet
 	roomier  chan struct{} // closed when there is more room
 	table    channelTable
+	offers   offerRequests
 }
 
 func newMember(r *Room, id string, conn net.Conn) *Member {
@@ -168,8 +169,7 @@ func (m *Member) run() {
 			}
 		}
 		m.hub.work.Go(func() {
-			m.serve(s, place == &m.refusing)
-			m.vacate(place)
+			m.closeIncoming(s, place, m.serve(s, place == &m.refusing))
 		})
 	}
 }
@@ -194,9 +194,16 @@ type message struct {
 	text bool
 }
 
-// serve is the goroutine of a channel that the client has opened.
-func (m *Member) serve(s *sctp.Stream, full bool) {
-	defer func() { _ = s.Close() }()
+// closeIncoming resets the stream of a channel that the client has opened, once its receivers have
+// its messages. Meanwhile the channel no longer counts towards the client's limit.
+func (m *Member) closeIncoming(s *sctp.Stream, place *int, receipts []receipt) {
+	m.vacate(place)
+	m.awaitReceipts(receipts)
+	_ = s.Close()
+}
+
+// serve reads a channel that the client has opened, until it ends.
+func (m *Member) serve(s *sctp.Stream, full bool) []receipt {
 	cfg := datachannel.Config{LoggerFactory: pionlog.Logger{}}
 	_ = s.SetReadDeadline(time.Now().Add(openPatience)) // it never fails
 	dc, err := datachannel.Server(s, &cfg)
@@ -205,27 +212,26 @@ func (m *Member) serve(s *sctp.Stream, full bool) {
 		if !errors.Is(err, io.EOF) {
 			m.hub.counters.notOpened.Add(1)
 		}
-		return
+		return nil
 	}
 	c := &incoming{from: m, kind: dc.ChannelType, value: dc.ReliabilityParameter, label: dc.Label, proto: dc.Protocol}
 	if reason := c.admit(full); reason != "" {
 		m.hub.counters.notOpened.Add(1)
 		m.told(Closed{Member: m.id, From: m.id, Label: strings.ToValidUTF8(c.label[:min(len(c.label), maxLabel)], "?"), Reason: reason})
-		return
+		return nil
 	}
-	c.forward(s.StreamIdentifier(), dc)
+	return c.forward(s)
 }
 
 // forward passes the messages of the channel to the other members until it ends.
-func (c *incoming) forward(stream uint16, dc datachannel.Reader) {
+func (c *incoming) forward(s *sctp.Stream) []receipt {
 	m := c.from
-	defer m.table.record(m, stream, c)()
+	defer m.table.record(m, s.StreamIdentifier(), c)()
 	m.hub.counters.channels.Add(1)
 	defer m.hub.counters.channels.Add(-1)
-	defer m.gone(c)
 	b := make([]byte, 4<<10)
 	for {
-		n, text, err := dc.ReadDataChannel(b)
+		n, text, err := readMessage(s, b)
 		switch {
 		case errors.Is(err, io.ErrShortBuffer) && len(b) < m.hub.cfg.MessageBytes:
 			b = make([]byte, min(4*len(b), m.hub.cfg.MessageBytes)) // the message is still there
@@ -233,9 +239,9 @@ func (c *incoming) forward(stream uint16, dc datachannel.Reader) {
 		case errors.Is(err, io.ErrShortBuffer):
 			m.hub.counters.closedTooBig.Add(1)
 			m.told(Closed{Member: m.id, From: m.id, Label: c.label, Reason: TooBig})
-			return
+			return m.endChannel(c)
 		case err != nil:
-			return
+			return m.endChannel(c)
 		}
 		m.hub.counters.messagesIn.Add(1)
 		m.hub.counters.bytesIn.Add(int64(n))
@@ -243,6 +249,21 @@ func (c *incoming) forward(stream uint16, dc datachannel.Reader) {
 			m.spread(c, message{append([]byte(nil), b[:n]...), text})
 		}
 	}
+}
+
+var errStreamReused = errors.New("data: the stream has been reused for another channel")
+
+// readMessage reads a message of an open channel (RFC 8831 §6.6). Unlike pion/datachannel, it does not
+// reset the stream as soon as the client has.
+func readMessage(s *sctp.Stream, b []byte) (n int, text bool, err error) {
+	n, kind, err := s.ReadSCTP(b)
+	switch kind {
+	case sctp.PayloadTypeWebRTCDCEP:
+		return 0, false, errStreamReused
+	case sctp.PayloadTypeWebRTCBinaryEmpty, sctp.PayloadTypeWebRTCStringEmpty:
+		n = 0
+	}
+	return n, kind == sctp.PayloadTypeWebRTCString || kind == sctp.PayloadTypeWebRTCStringEmpty, err
 }
 
 // admit says why a channel is not taken; "": it is.
@@ -271,13 +292,6 @@ func (m *Member) vacate(place *int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	*place--
-}
-
-// gone ends what others have of a channel.
-func (m *Member) gone(c *incoming) {
-	for _, o := range m.room.others(m) {
-		o.finish(c)
-	}
 }
 
 // allowed says whether a message may pass, or waits until it may.

@@ -1,7 +1,6 @@
 package data
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -161,32 +160,11 @@ func (t *channelTable) reattach(m *Member, a *sctp.Association) (streams []*sctp
 		streams = append(streams, s)
 		if c := inherited[id]; c != nil {
 			m.occupy(&m.incoming, len(inherited))
-			m.hub.work.Go(func() {
-				c.forward(id, inheritedChannel{s})
-				_ = s.Close()
-				m.vacate(&m.incoming)
-			})
+			m.hub.work.Go(func() { m.closeIncoming(s, &m.incoming, c.forward(s)) })
 		} else if dc, err := datachannel.Client(s, &datachannel.Config{Negotiated: true, LoggerFactory: pionlog.Logger{}}); err == nil {
 			_ = dc.Close()
 			m.hub.work.Go(func() { m.watch(&outgoing{dc: dc, stream: id}) })
 		}
 	}
 	return streams
-}
-
-var errStreamReused = errors.New("data: the stream has been reused for another channel")
-
-// inheritedChannel reads a channel that was opened with another node.
-type inheritedChannel struct{ stream *sctp.Stream }
-
-// ReadDataChannel implements datachannel.Reader (RFC 8831 §6.6).
-func (c inheritedChannel) ReadDataChannel(b []byte) (n int, text bool, err error) {
-	n, kind, err := c.stream.ReadSCTP(b)
-	switch kind {
-	case sctp.PayloadTypeWebRTCDCEP:
-		return 0, false, errStreamReused
-	case sctp.PayloadTypeWebRTCBinaryEmpty, sctp.PayloadTypeWebRTCStringEmpty:
-		n = 0
-	}
-	return n, kind == sctp.PayloadTypeWebRTCString || kind == sctp.PayloadTypeWebRTCStringEmpty, err
 }

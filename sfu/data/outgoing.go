@@ -20,6 +20,9 @@ type outgoing struct {
 	ending bool  // nothing comes any more: it is closed when what waits is sent
 	closed bool  // nothing is sent any more
 	shut   bool  // the writer is done with it; it stays known while its sender's channel lives, so that none is opened for that anew
+
+	step    closingStep
+	settled chan struct{} // not nil while the sender waits for the last acknowledgement
 }
 
 // push queues a message. When there is no room for one that must not be lost, it returns a channel that is closed when there is more.
@@ -37,6 +40,9 @@ func (m *Member) push(c *incoming, msg message) <-chan struct{} {
 			return nil // it has left since the sender looked
 		}
 		stream, ok := m.stream()
+		if !ok && !c.lossy() && m.assoc != nil && m.hasClosingChannel() {
+			return m.roomier
+		}
 		if !ok {
 			m.hub.counters.notOpened.Add(1)
 			return nil
@@ -83,6 +89,12 @@ func (m *Member) push(c *incoming, msg message) <-chan struct{} {
 	return nil
 }
 
+// hasClosingChannel reports whether one of the streams, which are all in use, is being reset or will
+// be. The lock is held.
+func (m *Member) hasClosingChannel() bool {
+	return len(m.turn) < (maxStream+1)/2 || slices.ContainsFunc(m.turn, func(o *outgoing) bool { return o.ending })
+}
+
 // take takes the oldest message of a channel out. The lock is held.
 func (m *Member) take(o *outgoing) message {
 	msg := o.queue[0]
@@ -116,6 +128,10 @@ func (m *Member) drop(o *outgoing) {
 func (m *Member) shed(c *incoming) {
 	m.mu.Lock()
 	o := m.outgoing[c]
+	if o == nil { // no stream has become free
+		o = &outgoing{of: c, shut: true}
+		m.outgoing[c] = o
+	}
 	slow := o != nil && !o.closed
 	if slow {
 		m.hub.counters.overrun.Add(int64(len(o.queue)))
@@ -129,8 +145,9 @@ func (m *Member) shed(c *incoming) {
 	}
 }
 
-// finish ends a channel when what waits has been sent.
-func (m *Member) finish(c *incoming) {
+// finish closes a channel after its queued messages. If the member is connected, it returns a Go
+// channel that is closed when those have been acknowledged or dropped.
+func (m *Member) finish(c *incoming) (settled <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if o := m.outgoing[c]; o != nil {
@@ -140,9 +157,15 @@ func (m *Member) finish(c *incoming) {
 		}
 		if o.shut {
 			delete(m.outgoing, c)
+		} else if o.step == stepSending && !m.room.isConnecting(m) {
+			if o.settled == nil {
+				o.settled = make(chan struct{})
+			}
+			settled = o.settled
 		}
 		m.stir()
 	}
+	return settled
 }
 
 // stir has the writer look. It does not block, because SCTP calls it under its own lock.
@@ -176,8 +199,9 @@ func (m *Member) writeOne() bool {
 	for i, o := range m.turn {
 		full := o.dc != nil && o.dc.BufferedAmount() >= inFlight
 		switch {
-		case o.closed || o.ending && len(o.queue) == 0:
+		case o.closed || o.ending && len(o.queue) == 0 && m.prepareClose(o):
 			m.turn = slices.Delete(m.turn, i, i+1)
+			o.settle()
 			o.closed, o.shut = true, true
 			if o.ending && m.outgoing[o.of] == o {
 				delete(m.outgoing, o.of)

@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
 import { officerFlags, runKms } from './approval.mjs'
 import { chatDuring, checkMedia, cr, ff, findOwner, joinBrowser, joinGoClient, killOwner, scratch, selectedPair, small, startCluster, timeout } from './clusterlab.mjs'
+import { awaitNumbers, embedders, joinWithSdk, sendNumbers, servePages } from './flush.mjs'
 import { link, pictures, root, sameSecurityCode, until } from './lab.mjs'
 import { Device } from './messaging.mjs'
 import { awaitSegment, fillStreamDialog, listConnectors, listenRtmp, toggleStream } from './streaming.mjs'
@@ -124,6 +125,24 @@ for (const [transport, config, type] of [
     cluster.passed = true
   })
 }
+
+test('flushed data messages arrive in a cascaded meeting, although the owner fails at once', { skip: unless('cluster'), timeout }, async (t) => {
+  const cluster = await startCluster(t, `cluster.cascade_threshold = 1\n${embedders}`)
+  t.after(servePages())
+  const room = await cluster.call('open')
+  const receivers = []
+  for (const [browser, name] of [[cr, 'Ann'], [ff, 'Ben']]) receivers.push(await joinWithSdk(browser, cluster.url, room, name, { topics: ['single', 'burst'] }))
+  const owner = await findOwner(cluster, room)
+  const onEdge = await joinBrowser(cr, cluster, room, 'Cy', 523)
+  assert.notEqual((await selectedPair(onEdge)).remote, cluster.nodes[owner].address)
+  const sender = await joinWithSdk(cr, cluster.url, room, 'Dan')
+  await sendNumbers(sender, 'single', 5, { batch: 1 })
+  await awaitNumbers(receivers, 'single', 5)
+  await sendNumbers(sender, 'burst', 60, { leave: true })
+  await cluster.call('kill', { node: owner })
+  await awaitNumbers(receivers, 'burst', 60)
+  cluster.passed = true
+})
 
 test('browsers on three nodes share an encrypted meeting through the loss of the trunks, an edge and the owner', { skip: unless('cluster'), timeout }, async (t) => {
   const cluster = await startCluster(t, 'cluster.cascade_threshold = 1')

@@ -93,7 +93,7 @@ export const suites = {
     'sdkpackage.test.mjs',
     'clinic.test.mjs',
   ],
-  media: ['networks.test.mjs', 'layers.test.mjs', 'connector.test.mjs', 'data.test.mjs'],
+  media: ['networks.test.mjs', 'layers.test.mjs', 'connector.test.mjs', 'data.test.mjs', 'flush.test.mjs'],
   messaging: ['messaging.test.mjs', 'conversation.test.mjs', 'history.test.mjs', 'files.test.mjs', 'previews.test.mjs', 'federation.test.mjs', 'expiry.test.mjs', 'bots.test.mjs', 'search.test.mjs', 'push.test.mjs'],
   // The end-to-end tests that run against a binary built with -race.
   race: ['account.test.mjs', 'e2ee-go.test.mjs', 'messaging.test.mjs', 'connector.test.mjs', 'console.test.mjs'],

@@ -107,8 +107,9 @@ export class DataExchange {
   }
 
   /**
-   * Resolves when the server has the reliable messages sent so far. Await it before `Meeting.leave`,
-   * which discards the queue. Later messages can overtake the earlier ones.
+   * Resolves when the reliable messages sent so far are sure to reach every connected receiver, and
+   * rejects with `interrupted` if some may have been lost. Await it before `Meeting.leave`, which
+   * discards the queue. Later messages can overtake the earlier ones.
    */
   flush(): Promise<void> {
     return this.channels.flush();

@@ -26,6 +26,7 @@ const maxBufferedBytes = 256 << 10;
 const maxBacklogBytes = 16 << 20; // of one received channel
 const timeoutMs = 15_000;
 const rosterDelayMs = 10_000; // between a change of the roster and that of the keys or channels
+const inFlightMs = 30_000; // from sending a message to its last receiver, or to the news of its loss
 const pollMs = 20;
 
 /** Resolves after a short time, or when a channel drains: a hidden tab's timers are throttled. */
@@ -48,6 +49,8 @@ export class DataChannels {
   private readonly room: Room;
   private readonly isRequested: boolean;
   private isAllowed = false;
+  private sentAt = -Infinity; // of the last reliable message that no flush has confirmed
+  private mayHaveLost = false; // since the last flush
   private cipher: DataCipher | null = null;
   private readonly channels = new Map<string, RTCDataChannel>(); // by prefix
   private readonly queues = new Map<string, Promise<unknown>>(); // by prefix
@@ -70,12 +73,14 @@ export class DataChannels {
       this.channels.clear();
       this.received.clear();
       this.interruptions++;
+      this.noteLoss();
       this.room.peer?.pc.addEventListener('datachannel', ({ channel }) => this.receive(channel));
     } else if (action.type === 'over') {
       this.cipher = null;
     } else if (action.type === 'event' && action.event.type === 'dataClosed' && this.isRequested) {
       const { reason, label, restarted } = action.event;
       if (reason === 'moved') this.interruptions++;
+      if (reason === 'moved' || label === this.channels.get(prefixes.reliable)?.label) this.noteLoss();
       if (reason === 'moved' && !restarted) queueMicrotask(() => void this.room.rejoin(0));
       // Only a new channel reaches a receiver that was too slow.
       for (const channel of this.channels.values()) if (channel.label === label) channel.close();
@@ -94,22 +99,28 @@ export class DataChannels {
     });
   }
 
-  /** Closes the reliable channel. The server closes its side once it has read all messages. */
+  /** Closes the reliable channel. The server closes its side once the receivers have all messages. */
   flush(): Promise<void> {
-    const { interruptions } = this;
     return this.enqueue(prefixes.reliable, async () => {
       const channel = this.channels.get(prefixes.reliable);
       const { peer } = this.room;
       const deadline = performance.now() + timeoutMs;
-      if (!channel) return;
-      channel.close();
-      while (channel.readyState !== 'closed' && this.room.peer === peer) {
+      channel?.close();
+      while (channel && channel.readyState !== 'closed' && this.room.peer === peer) {
         if (performance.now() > deadline) throw new Failure('network', 'the server did not take the queued data within 15 seconds');
         await pause();
       }
-      if (!peer || this.room.peer !== peer) throw new Failure('session_gone');
-      if (this.interruptions !== interruptions) throw new Failure('interrupted', 'a failover may have lost queued data');
+      const { mayHaveLost } = this;
+      this.mayHaveLost = false;
+      this.sentAt = -Infinity;
+      if (channel && (!peer || this.room.peer !== peer)) throw new Failure('session_gone');
+      if (mayHaveLost) throw new Failure('interrupted', 'a failover, a rejoin or a slow receiver may have lost queued data');
     });
+  }
+
+  /** Records an event that loses the messages in flight, if there can be any. */
+  private noteLoss(): void {
+    this.mayHaveLost ||= performance.now() - this.sentAt < inFlightMs;
   }
 
   private enqueue(prefix: string, work: () => Promise<void>): Promise<void> {
@@ -145,6 +156,7 @@ export class DataChannels {
     const sealed = await cipher.seal(epoch, { label: channel.label, sender: me }, content);
     if (channel.readyState !== 'open') return false;
     channel.send(sealed);
+    if (prefix === prefixes.reliable) this.sentAt = performance.now();
     return true;
   }
 

@@ -1,0 +1,83 @@
+// What flush() or Go's Close confirms reaches every receiver, in Chromium and Firefox, with this SDK and a released one.
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { promisify } from 'node:util'
+import { awaitNumbers, embedders, joinWithSdk, post, release, sendNumbers, servePages } from './flush.mjs'
+import { chromium, firefox, Server, until } from './lab.mjs'
+import { buildProgram } from './programs.mjs'
+import { needsCommit } from './require.mjs'
+
+const server = new Server(embedders)
+const options = { timeout: 300_000 }
+const topics = ['busy', 'chromium', 'chromium-single', 'firefox', 'firefox-single', 'go', 'go-burst']
+const browsers = {}
+const receivers = []
+let room
+let stopPages
+
+const joinSender = async (browser) => {
+  const sender = await joinWithSdk(browser, server.url, room, 'Sender')
+  await until('all are connected', async () => await server.metric('sotto_sfu_data_members') === receivers.length + 1)
+  return sender
+}
+
+describe('confirmed data messages', { skip: needsCommit(release) }, () => {
+  before(async () => {
+    await server.start()
+    stopPages = servePages()
+    browsers.chromium = await chromium()
+    browsers.firefox = await firefox()
+    room = (await post(`${server.url}/api/v1/meetings`)).room
+    for (const [name, browser] of Object.entries(browsers)) {
+      for (const commit of ['', release]) receivers.push(await joinWithSdk(browser, server.url, room, `${name} ${commit}`.trim(), { topics, commit }))
+    }
+  }, options)
+
+  after(async () => {
+    for (const browser of Object.values(browsers)) await browser.close()
+    stopPages()
+    await server.stop()
+  })
+
+  test('a message arrives at a page that is busy for seconds', options, async (t) => {
+    const sender = await joinSender(browsers.firefox)
+    t.after(() => sender.close())
+    await until('the sender has everyone\'s keys', () => sender.do(() => window.meeting.encryption.members.length === 5))
+    const busy = receivers.filter(({ name }) => name.startsWith('chromium'))
+    await Promise.all(busy.map((receiver) => receiver.do(() => void setTimeout(() => {
+      const request = new XMLHttpRequest()
+      request.open('GET', '/slow', false) // blocks the page
+      request.send()
+    }))))
+    await sendNumbers(sender, 'busy', 1, { leave: true })
+    await awaitNumbers(receivers, 'busy', 1)
+  })
+
+  for (const name of ['chromium', 'firefox']) {
+    test(`messages that ${name} flushes one by one arrive`, options, async (t) => {
+      const sender = await joinSender(browsers[name])
+      t.after(() => sender.close())
+      await sendNumbers(sender, `${name}-single`, 10, { batch: 1, leave: true })
+      await awaitNumbers(receivers, `${name}-single`, 10)
+    })
+
+    test(`a burst from ${name} outlasts its sender`, options, async (t) => {
+      const sender = await joinSender(browsers[name])
+      t.after(() => sender.close())
+      await sendNumbers(sender, name, 60, { leave: true })
+      await awaitNumbers(receivers, name, 60)
+    })
+  }
+
+  test('Go\'s Send and Close deliver a message and a burst', options, async () => {
+    const program = join(server.data, 'notesender')
+    buildProgram('./web/e2e/testdata/notesender', program)
+    for (const [topic, count] of [['go', 1], ['go-burst', 60]]) {
+      await promisify(execFile)(program, [server.url, room, topic, String(count)])
+      await awaitNumbers(receivers, topic, count)
+    }
+    for (const receiver of receivers) assert.equal(await receiver.do(() => window.meeting.data.dropped), 0)
+  })
+})
