@@ -32,7 +32,7 @@ type Config struct {
 const (
 	// maxIdleBuffer is the largest buffer that an empty queue keeps.
 	maxIdleBuffer = 32 << 10
-	// maxBulkDelay is how long bulk frames may hold up others, at the rate that TCP has found.
+	// maxBulkDelay is how long bulk frames may hold up others, at the rate of the link.
 	maxBulkDelay = 200 * time.Millisecond
 	// checkInterval is the least time between two looks at the socket's backlog.
 	checkInterval = 50 * time.Millisecond
@@ -58,6 +58,7 @@ type Queue struct {
 
 	checkedAt time.Time // zero before LimitDelay
 	bulkRoom  int       // bytes that may be added until the next check
+	delivery  deliveryMeter
 }
 
 // New takes over writing to a stream.
@@ -77,11 +78,11 @@ func New(conn net.Conn, cfg Config) *Queue {
 func EncryptsFrames(conn net.Conn) bool { return findTransport(conn) != nil }
 
 // LimitDelay keeps the socket from holding seconds of unsent data, which no priority applies to. The slower
-// the link, the sooner bulk frames are dropped.
+// the link, the sooner bulk frames are dropped. A repeated call does nothing.
 func (q *Queue) LimitDelay() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.socket != nil {
+	if q.socket != nil && q.checkedAt.IsZero() {
 		q.socket.limitUnsent(q.cfg.Bytes / 4)
 		q.checkedAt = time.Now()
 	}
@@ -131,12 +132,20 @@ func (q *Queue) Flush() (deferred bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if !q.checkedAt.IsZero() && time.Since(q.checkedAt) >= checkInterval {
-		q.checkedAt, q.bulkRoom = time.Now(), math.MaxInt
-		if unsent, rate := q.socket.measureBacklog(); unsent > 0 {
-			q.bulkRoom = int(min(rate*maxBulkDelay.Seconds(), float64(q.cfg.Bytes))) - unsent - len(q.waiting) - q.writing
-		}
+		q.checkBacklog()
 	}
 	return q.flush()
+}
+
+// checkBacklog sets bulkRoom. TCP's pacing rate limits a burst before the meter can find it late.
+func (q *Queue) checkBacklog() {
+	q.checkedAt = time.Now()
+	b := q.socket.measureBacklog()
+	room := q.delivery.findRoom(b, q.checkedAt)
+	if b.unsent > 0 {
+		room = min(room, int(min(b.pacingRate*maxBulkDelay.Seconds(), float64(q.cfg.Bytes)))-b.unsent)
+	}
+	q.bulkRoom = room - len(q.waiting) - q.writing
 }
 
 func (q *Queue) flush() (deferred bool) {

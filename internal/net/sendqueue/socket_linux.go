@@ -3,6 +3,7 @@ package sendqueue
 import (
 	"net"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -55,11 +56,16 @@ func (s *socket) limitUnsent(bytes int) {
 	})
 }
 
-// measureBacklog returns the bytes that wait for the congestion window, and TCP's pacing rate. Both are 0 after an error.
-func (s *socket) measureBacklog() (unsent int, bytesPerSecond float64) {
+// measureBacklog returns the zero backlog after an error.
+func (s *socket) measureBacklog() backlog {
 	s.info = unix.TCPInfo{}
 	_ = s.raw.Control(s.query)
-	return int(s.info.Notsent_bytes), float64(s.info.Pacing_rate)
+	info := &s.info
+	inFlight := max(0, int64(info.Bytes_sent-info.Bytes_retrans-info.Bytes_acked)) // a SYN may count as acknowledged
+	return backlog{
+		acked: int64(info.Bytes_acked), unacked: inFlight + int64(info.Notsent_bytes), unsent: int(info.Notsent_bytes),
+		pacingRate: float64(info.Pacing_rate), minRTT: time.Duration(min(info.Min_rtt, info.Rtt)) * time.Microsecond,
+	}
 }
 
 func (s *socket) queryInfo(fd uintptr) {

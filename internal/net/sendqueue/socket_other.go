@@ -13,4 +13,4 @@ func (*socket) tryWrite([]byte) int { return 0 }
 
 func (*socket) limitUnsent(int) {}
 
-func (*socket) measureBacklog() (unsent int, bytesPerSecond float64) { return 0, 0 }
+func (*socket) measureBacklog() backlog { return backlog{} }
