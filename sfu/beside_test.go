@@ -104,15 +104,13 @@ func wait(t *testing.T, c carrier) datagram {
 
 // TestBesideIsBounded: what nobody takes is lost, and counted; nobody waits.
 func TestBesideIsBounded(t *testing.T) {
-	f := start(t, beside)
-	stuck, free := make(chan struct{}), make(chan struct{})
-	f.node.Carry(udp.Inside, holdUp{stuck, free})
-	var tx stun.TxID
-	b := stun.Append(nil, stun.BindingRequest, tx)
-	question := b.End(nil, true)
-	p := udp.Path{Remote: netip.MustParseAddrPort("198.18.0.9:5000"), Way: udp.Inside}
-	f.node.Deliver(p, question)
-	<-stuck
+	f := start(t, beside, func(c *sfu.Config) { c.Shards = 1 })
+	out := make(carrier, 64)
+	f.node.Carry(udp.Stream, out)
+	p := udp.Path{Remote: netip.MustParseAddrPort("198.18.0.9:5000"), Way: udp.Stream}
+	f.node.Deliver(p, check(f.join("ann").offer(1).ICE, "abcd"))
+	wait(t, out)
+	release := f.holdFirstShard()
 	if f.node.Deliver(p, make([]byte, 4096)) {
 		t.Error("a datagram that is longer than any was taken")
 	}
@@ -122,7 +120,7 @@ func TestBesideIsBounded(t *testing.T) {
 			refused++
 		}
 	}
-	close(free)
+	release()
 	st, err := f.node.Stats(f.ctx)
 	if err != nil {
 		t.Fatal(err)

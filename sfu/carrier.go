@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
-	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/internal/udp"
 )
 
@@ -23,13 +22,14 @@ func (n *Node) Carry(w udp.Way, c Carrier) {
 }
 
 // Deliver takes a datagram that came by another way than the socket, as if it had come from p.Remote; it copies it. Answers go to the
-// Carrier of p.Way. False: there is no room, and it is lost. Any goroutine may call it, with Config.Beside.
+// Carrier of p.Way. It returns false if the datagram is dropped. From a path without a session, it takes only STUN, and at a low
+// rate. Any goroutine may call it, with Config.Beside.
 func (n *Node) Deliver(p udp.Path, b []byte) bool {
-	s := n.places.findTunneled(&p)
-	if s == nil {
-		s = n.shards[0] // it passes a connectivity check on to its session's shard
+	d := udp.Datagram{Data: b, Path: p}
+	if s := n.places.findTunneled(&p); s != nil {
+		return s.deliver(&d)
 	}
-	return s.deliver(&udp.Datagram{Data: b, Path: p})
+	return n.unknownPaths.deliver(n.shards[0], &d) // it passes a connectivity check on to its session's shard
 }
 
 // serialCarrier makes tunnels of a Carrier that has only Send.
@@ -96,7 +96,12 @@ func (o *shardOutput) Reserve(n int) []byte {
 }
 
 // Commit implements transport.Output.
-func (o *shardOutput) Commit(n int, p udp.Path) {
+func (o *shardOutput) Commit(n int, p udp.Path) { o.commit(n, p, false) }
+
+// CommitVideo is Commit for a packet that a slow stream drops first.
+func (o *shardOutput) CommitVideo(n int, p udp.Path) { o.commit(n, p, true) }
+
+func (o *shardOutput) commit(n int, p udp.Path, isVideo bool) {
 	if p.Way == udp.Wire || n == 0 {
 		o.Socket.Commit(n, p)
 		return
@@ -106,8 +111,8 @@ func (o *shardOutput) Commit(n int, p udp.Path) {
 	if t == nil || t.path != p {
 		t = o.tunnels[p.Way][p.Remote]
 	}
-	if t == nil || t.path != p || !t.Send(b, isVideo(b)) {
-		if t = o.openTunnel(p); t == nil || !t.Send(b, isVideo(b)) {
+	if t == nil || t.path != p || !t.Send(b, isVideo) {
+		if t = o.openTunnel(p); t == nil || !t.Send(b, isVideo) {
 			return
 		}
 	}
@@ -123,18 +128,6 @@ func (o *shardOutput) PassToShard(index int, d *udp.Datagram) bool {
 		shards[index].deliver(d) // a loss is counted
 	}
 	return index < len(shards)
-}
-
-// firefoxOpus is the payload type of Opus in Firefox's own offers. Those of other browsers have the SFU's.
-const firefoxOpus = 109
-
-// isVideo reports whether a datagram is an RTP packet other than audio.
-func isVideo(b []byte) bool {
-	if len(b) < rtp.FixedHeaderLen || udp.Classify(b) != udp.KindRTP || rtp.IsRTCP(b) {
-		return false
-	}
-	payloadType := b[1] & 0x7f
-	return payloadType != opus.PayloadType && payloadType != red.PayloadType && payloadType != firefoxOpus
 }
 
 // openTunnel keeps the tunnel only for a session's address, because nothing would remove a stranger's.

@@ -20,15 +20,22 @@ type datagramQueue struct {
 	ring    atomic.Pointer[spsc.Ring[queuedDatagram]]
 	buffers []byte // pktbuf.Size for each entry
 	dropped atomic.Uint64
+	unknown atomic.Int32 // entries of putUnknown
 }
 
 type queuedDatagram struct {
 	data      []byte
 	path      udp.Path
 	arrivedAt int64
+	isUnknown bool
 }
 
-func (q *datagramQueue) put(d *udp.Datagram, now int64) bool {
+func (q *datagramQueue) put(d *udp.Datagram, now int64) bool { return q.add(d, now, false) }
+
+// putUnknown is put for a path without a session, within maxUnknownQueued. It does not count a drop.
+func (q *datagramQueue) putUnknown(d *udp.Datagram, now int64) bool { return q.add(d, now, true) }
+
+func (q *datagramQueue) add(d *udp.Datagram, now int64, isUnknown bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	ring := q.ring.Load()
@@ -38,6 +45,9 @@ func (q *datagramQueue) put(d *udp.Datagram, now int64) bool {
 		q.ring.Store(ring)
 	}
 	slot := ring.Slot()
+	if isUnknown && (slot == nil || q.unknown.Load() >= maxUnknownQueued) {
+		return false
+	}
 	if slot == nil {
 		q.dropped.Add(1)
 		return false
@@ -46,7 +56,10 @@ func (q *datagramQueue) put(d *udp.Datagram, now int64) bool {
 		return false
 	}
 	start := ring.Place() * pktbuf.Size
-	*slot = queuedDatagram{append(q.buffers[start:start:start+len(d.Data)], d.Data...), d.Path, now - d.Waited}
+	*slot = queuedDatagram{append(q.buffers[start:start:start+len(d.Data)], d.Data...), d.Path, now - d.Waited, isUnknown}
+	if isUnknown {
+		q.unknown.Add(1)
+	}
 	ring.Push()
 	ring.Publish()
 	return true
@@ -60,17 +73,26 @@ func (q *datagramQueue) peek() *queuedDatagram {
 	return nil
 }
 
-func (q *datagramQueue) pop() { q.ring.Load().Pop() }
+func (q *datagramQueue) pop() {
+	if q.peek().isUnknown {
+		q.unknown.Add(-1)
+	}
+	q.ring.Load().Pop()
+}
 
 // deliver queues a datagram that the shard's socket has not received. Any goroutine may call it.
 func (s *shard) deliver(d *udp.Datagram) bool {
 	if !s.inbox.put(d, s.node.now()) {
 		return false
 	}
+	s.wakeForInbox()
+	return true
+}
+
+func (s *shard) wakeForInbox() {
 	if s.asleep.Load() != 0 && !s.polling.Load() {
 		s.sock.Wake()
 	}
-	return true
 }
 
 // readInbox gives up to a batch of delivered datagrams to the Mux, and returns their number.

@@ -186,13 +186,14 @@ type Node struct {
 	fingerprint Fingerprint // of the certificate of every shard
 	epoch       time.Time   // zero of the packet clock, which all shards share
 
-	places   directory
-	links    linkTable
-	relayed  *relayQueue
-	carriers [udp.Ways]atomic.Pointer[tunnel.Opener]
-	data     *data.Hub
-	mail     eventQueues
-	notices  mailbox[notice]
+	places       directory
+	links        linkTable
+	relayed      *relayQueue
+	carriers     [udp.Ways]atomic.Pointer[tunnel.Opener]
+	unknownPaths unknownPaths
+	data         *data.Hub
+	mail         eventQueues
+	notices      mailbox[notice]
 
 	mu          sync.Mutex // taken under a conference's lock, never the other way round
 	conferences map[string]*conference

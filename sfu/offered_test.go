@@ -3,12 +3,16 @@ package sfu_test
 import (
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sotto-edge/sotto/internal/lab/must"
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/sfu"
 )
 
@@ -311,5 +315,21 @@ func TestFlexFECWhereOffered(t *testing.T) {
 		if want := a == viewer; (s.FECSSRC != 0) != want || cmp.Equal(s.Codecs[len(s.Codecs)-1], fec) != want {
 			t.Errorf("FlexFEC wanted: %v, its SSRC %d, in\n%s", want, s.FECSSRC, describe(a))
 		}
+	}
+}
+
+// The TURN server of another node learns from the responses to a player's checks what is audio.
+func TestResponsesStateAudioPayloadTypes(t *testing.T) {
+	f := start(t)
+	_, answer := f.offered("whep", clientOffer(sfu.RecvOnly))
+	conn := must.Get(net.Dial("udp", f.node.LocalAddr().String()))(t)
+	defer conn.Close()
+	must.Get(conn.Write(check(answer.ICE, "clnt")))(t)
+	must.Succeed(t, conn.SetReadDeadline(time.Now().Add(patience)))
+	var want tunnel.AudioTypes
+	want.Add(120)
+	b := make([]byte, 1500)
+	if got, _ := tunnel.ParseAudioTypes(b[:must.Get(conn.Read(b))(t)]); got != want {
+		t.Errorf("the response states %x, want %x", got, want)
 	}
 }

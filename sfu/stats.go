@@ -24,6 +24,8 @@ type Stats struct {
 	Steered      int                `metric:"steered" help:"Client addresses whose datagrams the kernel steers to their shard."`
 	Shards       []ShardStats       `metric:"shards" label:"shard"`
 
+	UnknownPathDrops uint64 `metric:"unknown_path_drops_total" help:"Datagrams from ICE-TCP connections and TURN allocations without a session that were dropped, because they were not STUN or exceeded their budget."`
+
 	StandbyConferences int `metric:"standby_conferences" help:"Conferences of other nodes for which this node is a standby."`
 	StandbyEndpoints   int `metric:"standby_endpoints" help:"Media endpoints of other nodes for which this node is a standby."`
 
@@ -60,7 +62,7 @@ type ShardStats struct {
 
 // Stats returns the figures of now.
 func (n *Node) Stats(ctx context.Context) (Stats, error) {
-	st := Stats{Data: n.data.Stats()}
+	st := Stats{Data: n.data.Stats(), UnknownPathDrops: n.unknownPaths.dropped.Load()}
 	for _, s := range n.shards {
 		sock := s.sock.Stats()
 		x := ShardStats{DatagramsIn: sock.ReceivedDatagrams, DatagramsOut: sock.SentDatagrams}

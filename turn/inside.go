@@ -29,8 +29,14 @@ const maxPayload = 65535 - 64
 // channelHeaderSize is what ChannelData has before its payload (RFC 8656 §12.4).
 const channelHeaderSize = 4
 
+// dataFrame holds the buffers in which a peer's datagram is framed.
+type dataFrame struct {
+	header [maxDataHeaderSize]byte
+	whole  []byte
+}
+
 var (
-	frames  = sync.Pool{New: func() any { return new([]byte) }}
+	frames  = sync.Pool{New: func() any { return new(dataFrame) }}
 	padding [3]byte
 )
 
@@ -38,7 +44,7 @@ var (
 func (r *relayed) deliver(from netip.AddrPort, b []byte) {
 	if a, number := r.admitFromPeer(from, len(b)); a != nil {
 		r.server.relayed.down.add(len(b))
-		a.at().sendData(from, number, b)
+		r.sendData(a.at(), from, number, b)
 	}
 }
 
@@ -62,24 +68,42 @@ func (r *relayed) admitFromPeer(from netip.AddrPort, size int) (_ *allocation, c
 	return nil, 0
 }
 
-// sendData sends the client a peer's datagram as ChannelData, or for channel 0 as a Data indication.
-func (at *source) sendData(from netip.AddrPort, channel uint16, b []byte) {
-	if channel == 0 { // RFC 8656 §11.3
-		var tx stun.TxID
-		_, _ = rand.Read(tx[:]) // never fails (crypto/rand)
-		m := newMessage(stun.NewType(methodData, stun.ClassIndication), tx)
-		at.port.deliver(m.addXORAddress(attrXORPeerAddress, from).add(attrData, b), at.path)
+// maxDataHeaderSize is what a Data indication from an IPv6 peer has before its payload.
+const maxDataHeaderSize = stun.HeaderLen + 24 + 4
+
+// frameData returns what precedes and follows a peer's datagram of a size in ChannelData, or for
+// channel 0 in a Data indication (RFC 8656 §11.3). It writes the header into buffer.
+func (at *source) frameData(buffer *[maxDataHeaderSize]byte, from netip.AddrPort, channel uint16, size int) (header, trailer []byte) {
+	trailer = padding[:-size&3]
+	if channel != 0 {
+		if at.transport == UDP { // not DTLS: there are clients that read it as a stream
+			trailer = nil
+		}
+		return binary.BigEndian.AppendUint32(buffer[:0], uint32(channel)<<16|uint32(size)), trailer
+	}
+	var tx stun.TxID
+	_, _ = rand.Read(tx[:]) // never fails (crypto/rand)
+	m := stun.Append(buffer[:0], stun.NewType(methodData, stun.ClassIndication), tx)
+	m.XORAddress(attrXORPeerAddress, from)
+	header = binary.BigEndian.AppendUint32(m.End(nil, false), uint32(attrData)<<16|uint32(size))
+	binary.BigEndian.PutUint16(header[2:], uint16(len(header)-stun.HeaderLen+size+len(trailer)))
+	return header, trailer
+}
+
+// sendData sends the client a peer's datagram at once. A slow stream drops all of a peer's datagrams
+// alike, unless the peer is the media port of another node.
+func (r *relayed) sendData(at *source, from netip.AddrPort, channel uint16, b []byte) {
+	f := frames.Get().(*dataFrame)
+	defer frames.Put(f)
+	header, trailer := at.frameData(&f.header, from, channel, len(b))
+	if st, ok := at.port.(*stream); ok && r.server.network.topology.Load().isNodeMedia(from) {
+		st.queue.LimitDelay()
+		st.addFrame(r.classifyMedia(b), header, b, trailer)
+		st.queue.Flush()
 		return
 	}
-	buffer := frames.Get().(*[]byte)
-	f := binary.BigEndian.AppendUint16((*buffer)[:0], channel)
-	f = append(binary.BigEndian.AppendUint16(f, uint16(len(b))), b...)
-	if at.transport != UDP { // over DTLS, too: there are clients that read it as a stream
-		f = append(f, padding[:-len(b)&3]...)
-	}
-	at.port.deliver(f, at.path)
-	*buffer = f
-	frames.Put(buffer)
+	f.whole = append(append(append(f.whole[:0], header...), b...), trailer...)
+	at.port.deliver(f.whole, at.path)
 }
 
 // towards returns the channel that is bound to a peer, or 0, and whether the peer has a permission.

@@ -35,7 +35,8 @@ func (a *allocation) sendLarge(frame []byte, dontFragment bool) {
 	a.rel.peers.relay(payload, netip.AddrPortFrom(to.Addr().Unmap(), to.Port()), dontFragment)
 }
 
-// readFitting reads the next datagram that fits b, and delivers larger ones to the client itself.
+// readFitting reads the next datagram that fits b. It delivers larger ones to the client itself, and
+// also those of other nodes' media ports, which have priorities.
 func (p *peers) readFitting(b []byte) (int, net.Addr, error) {
 	if p.buffer == nil {
 		p.buffer = offheap.Bytes(p, maxDatagram) // only the pages that datagrams reach take memory
@@ -49,7 +50,7 @@ func (p *peers) readFitting(b []byte) (int, net.Addr, error) {
 		if peer := p.translateSource(sender); peer != sender {
 			from = net.UDPAddrFromAddrPort(peer)
 		}
-		if n <= len(b) {
+		if n <= len(b) && !p.server.network.topology.Load().isNodeMedia(addrPort(from)) {
 			n = copy(b, p.buffer[:n])
 			runtime.KeepAlive(p) // the owner of the buffer
 			return n, from, nil

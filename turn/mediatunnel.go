@@ -30,6 +30,7 @@ type mediaTunnel struct {
 	sender *udp.Socket // of the client's UDP port; may be nil
 	stream *stream     // may be nil
 	sent   Counters    // in this round
+	header [maxDataHeaderSize]byte
 }
 
 func (t *mediaTunnel) Send(b []byte, bulk bool) bool {
@@ -45,17 +46,16 @@ func (t *mediaTunnel) Send(b []byte, bulk bool) bool {
 		t.followClient(at)
 	}
 	t.sent.Packets, t.sent.Bytes = t.sent.Packets+1, t.sent.Bytes+uint64(len(b))
-	var header [channelHeaderSize]byte
-	binary.BigEndian.PutUint32(header[:], uint32(number)<<16|uint32(len(b)))
-	switch {
-	case number == 0 || t.stream == nil && t.sender == nil:
-		t.client.sendData(t.peer, number, b)
-	case t.stream != nil:
-		t.stream.addFrame(bulk, header[:], b, padding[:-len(b)&3])
-	default:
-		frame := t.sender.Reserve(channelHeaderSize + len(b))
-		copy(frame[copy(frame, header[:]):], b)
-		t.sender.Commit(len(frame), t.client.path)
+	if t.stream == nil && t.sender == nil {
+		r.sendData(t.client, t.peer, number, b)
+		return true
+	}
+	header, trailer := t.client.frameData(&t.header, t.peer, number, len(b))
+	if t.stream != nil {
+		t.stream.addFrame(bulk, header, b, trailer)
+	} else {
+		frame := append(t.sender.Reserve(len(header) + len(b) + len(trailer))[:0], header...)
+		t.sender.Commit(len(append(append(frame, b...), trailer...)), t.client.path)
 	}
 	return true
 }

@@ -128,7 +128,7 @@ func (t *topology) routeOutside(peers *policy.Peers, to netip.AddrPort) peerRout
 		return routeMedia
 	case !permitted && peers.Denied(to.Addr()):
 		return routeRefused
-	case slices.ContainsFunc(t.nodes, func(n Node) bool { return slices.Contains(n.Media, to) }):
+	case t.isNodeMedia(to):
 		return routeSocket
 	case slices.ContainsFunc(t.nodes, func(n Node) bool { return (!permitted || n.SharesNAT) && n.relays(to) }):
 		return routeNode

@@ -14,6 +14,7 @@ import (
 
 	pion "github.com/pion/turn/v5"
 
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/stun"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
@@ -170,6 +171,8 @@ type relayed struct {
 	local, told netip.AddrPort
 	alloc       atomic.Pointer[allocation] // nil until it is one
 	tx          stun.TxID                  // of the Allocate request
+
+	audioTypes atomic.Pointer[tunnel.AudioTypes] // see classifyMedia
 
 	dontFragment bool        // nothing goes out in fragments
 	whole        atomic.Bool // the next packet does not

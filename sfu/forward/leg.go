@@ -38,6 +38,7 @@ type Leg struct {
 	immediate   [MaxLayers]bool // by layer; see frameHold
 	fresh       bool            // no layer has been chosen yet
 	ended       bool            // the last packet sent ended a frame
+	canSendRED  bool            // the last packet was RED that the receiver can use
 	waits       int             // its packets in the peer's pacer
 	num         numbering
 	track       *Track
@@ -130,6 +131,11 @@ func (l *Leg) Track() *Track { return l.track }
 func (l *Leg) SetCodecs(m []CodecMap) {
 	l.codecs = m
 	copy(l.firstCodecs[:], m)
+	if l.kind == rtp.KindAudio {
+		for _, c := range m {
+			l.peer.sess.AddAudioPayloadType(c.PayloadType)
+		}
+	}
 }
 
 // Usable says whether the receiver has accepted the leg.

@@ -53,7 +53,7 @@ type Stats struct {
 	FramesOut     uint64 `metric:"frames_out_total" help:"ICE-TCP frames sent."`
 	BytesIn       uint64 `metric:"bytes_in_total" help:"Bytes received over ICE-TCP."`
 	BytesOut      uint64 `metric:"bytes_out_total" help:"Bytes sent over ICE-TCP."`
-	DropsIn       uint64 `metric:"drops_in_total" help:"Inbound ICE-TCP frames dropped because a queue was full."`
+	DropsIn       uint64 `metric:"drops_in_total" help:"Inbound ICE-TCP frames dropped because a queue was full, or because their connection had no session."`
 	DropsOut      uint64 `metric:"drops_out_total" help:"Outbound ICE-TCP frames dropped because a queue was full."`
 	ClosedIdle    uint64 `metric:"closed_idle_total" help:"ICE-TCP connections closed because they were idle."`
 	ClosedFraming uint64 `metric:"closed_framing_total" help:"ICE-TCP connections closed because of a framing error."`

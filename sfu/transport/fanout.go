@@ -43,12 +43,15 @@ func (p *path) reserveRTP(s *Session, n int) []byte {
 }
 
 // commitRTP queues the packet in the last reservation.
-func (p *path) commitRTP(m *Mux, packet []byte) {
-	if !p.openFlow(m) {
+func (p *path) commitRTP(s *Session, packet []byte) {
+	switch m := s.mux; {
+	case p.openFlow(m):
+		m.fanOut.Send(packet, &p.flow.Flow, &p.addr, m.now)
+	case p.addr.Way != udp.Wire && m.videoOut != nil && s.audioTypes.IsVideo(packet):
+		m.videoOut.CommitVideo(len(packet), p.addr)
+	default:
 		m.out.Commit(len(packet), p.addr)
-		return
 	}
-	m.fanOut.Send(packet, &p.flow.Flow, &p.addr, m.now)
 }
 
 func (p *path) sendProbe(s *Session) {

@@ -34,9 +34,10 @@ type datagram struct {
 
 // memory is an Output that keeps everything.
 type memory struct {
-	buf  []byte
-	now  *int64
-	sent []datagram
+	buf   []byte
+	now   *int64
+	sent  []datagram
+	video []uint8
 }
 
 func (o *memory) Reserve(n int) []byte {
@@ -75,7 +76,8 @@ func (r *recorder) State(s *transport.Session, st transport.State, _ int64) {
 
 // node is one server: a Mux with a memory around it.
 type node struct {
-	waited  int64 // how long what is delivered has waited
+	way     udp.Way // by which it receives
+	waited  int64   // how long what is delivered has waited
 	world   *world
 	ip      netip.Addr
 	mux     *transport.Mux
@@ -134,7 +136,7 @@ func (n *node) receive(from netip.AddrPort, to netip.Addr, b []byte) {
 	if n.dead {
 		return
 	}
-	n.mux.Receive([]udp.Datagram{{Data: slices.Clone(b), Path: udp.Path{Remote: from, Local: to}, Waited: n.waited}}, n.world.now)
+	n.mux.Receive([]udp.Datagram{{Data: slices.Clone(b), Path: udp.Path{Remote: from, Local: to, Way: n.way}, Waited: n.waited}}, n.world.now)
 }
 
 // pump delivers what nodes have sent until nothing moves.

@@ -95,12 +95,13 @@ func (m *Mux) request(d *udp.Datagram, msg *stun.Message, now int64) {
 	if i < 0 {
 		return
 	}
-	b := stun.Append(m.reserve(stunRoom)[:0], stun.BindingSuccess, msg.Tx)
-	b.XORMappedAddress(d.Path.Remote)
-	m.commit(b.End(g.localKey, true), d.Path)
-
 	p := &s.paths[i]
 	p.rankByCheck(m, msg)
+	b := stun.Append(m.reserve(stunRoom)[:0], stun.BindingSuccess, msg.Tx)
+	b.XORMappedAddress(d.Path.Remote)
+	p.appendAudioTypes(s, &b)
+	m.commit(b.End(g.localKey, true), d.Path)
+
 	p.heard, s.heard = now, now
 	if s.role.yielded { // of a controlled agent it has no meaning and is ignored
 		p.named = p.named || msg.UseCandidate()

@@ -151,7 +151,7 @@ func (s *Session) SendRTP(st *srtp.Stream, index uint64, hdr, payload []byte) er
 		m.countSealError(err)
 		return err
 	}
-	s.paths[s.selected].commitRTP(m, sealed)
+	s.paths[s.selected].commitRTP(s, sealed)
 	m.counters.RTPOut++
 	m.counters.BytesOut += uint64(len(sealed))
 	return nil

@@ -24,6 +24,7 @@ type Mux struct {
 	cfg       Config
 	out       Output
 	fanOut    *udp.FanOut // of out; may be nil
+	videoOut  videoOutput // out, or nil if it treats all packets alike
 	handler   Handler
 	handshake Handshaker
 
@@ -64,10 +65,12 @@ func NewMux(cfg Config, out Output, handler Handler, handshaker Handshaker) (*Mu
 	if handshaker == nil {
 		handshaker = NoHandshaker{}
 	}
+	videoOut, _ := out.(videoOutput)
 	m := &Mux{
 		cfg:       cfg,
 		out:       out,
 		fanOut:    findFanOut(out),
+		videoOut:  videoOut,
 		handler:   handler,
 		handshake: handshaker,
 		sessions:  make(map[SessionID]*Session),

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"errors"
 
+	"github.com/sotto-edge/sotto/internal/net/tunnel"
 	"github.com/sotto-edge/sotto/internal/prefetch"
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/internal/stun"
@@ -42,7 +43,8 @@ type Session struct {
 	arrived int64 // when the current packet reached the host
 	header  rtp.Header
 
-	id SessionID
+	id         SessionID
+	audioTypes tunnel.AudioTypes
 
 	// Timers.
 	timer     int // place in Mux.timers, 0 for none
