@@ -2,7 +2,7 @@ package forward
 
 import "github.com/sotto-edge/sotto/sfu/rtcp"
 
-// A listener without RED has only the speaker's Opus FEC (RFC 7587 §3.3), which the encoder turns on by the
+// A listener that gets no RED has only the speaker's Opus FEC (RFC 7587 §3.3), which the encoder turns on by the
 // loss in receiver reports. The reports to a speaker therefore include the loss of such listeners.
 const (
 	minListenerLoss = 3 // of 256

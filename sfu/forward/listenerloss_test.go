@@ -11,19 +11,26 @@ import (
 
 func TestSpeakerLearnsLossOfListenerWithoutRED(t *testing.T) {
 	for name, c := range map[string]struct {
-		hasRED, mirrored bool
-		lost, want       uint8
+		hasRED, sendsRED, mirrored bool
+		lost, want                 uint8
 	}{
-		"no RED":           {lost: 20, want: 20},
-		"on another shard": {mirrored: true, lost: 20, want: 20},
-		"a false report":   {lost: 255, want: 26},
-		"a single packet":  {lost: 1},
-		"RED":              {hasRED: true, lost: 20},
+		"no RED":                    {lost: 20, want: 20},
+		"on another shard":          {mirrored: true, lost: 20, want: 20},
+		"a false report":            {lost: 255, want: 26},
+		"a single packet":           {lost: 1},
+		"RED":                       {hasRED: true, sendsRED: true, lost: 20},
+		"only the listener has RED": {hasRED: true, lost: 20, want: 20},
+		"only the speaker has RED":  {sendsRED: true, lost: 20, want: 20},
+		"RED on another shard":      {hasRED: true, sendsRED: true, mirrored: true, lost: 20},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newPair(t, 64)
 			speaker, shard, codecs := p.a.join(1, theirs), p.a, []forward.CodecMap{opus}
-			track, microphone := speaker.audio("0", micSSRC)
+			publish, speech := speaker.audio, []byte("speech")
+			if c.sendsRED {
+				publish, speech = speaker.redundantAudio, twice("earlier", "speech")
+			}
+			track, microphone := publish("0", micSSRC)
 			if c.mirrored {
 				track, shard = p.mirror(track).Track(), p.b
 			}
@@ -34,7 +41,7 @@ func TestSpeakerLearnsLossOfListenerWithoutRED(t *testing.T) {
 			listener.slot(1, rtp.KindAudio, codecs...).Bind(track, shard.now)
 			speakFor := func(d int64) (lastReported uint8) {
 				for ; d > 0; d -= 100 * ms {
-					p.push(microphone, []byte("speech"))
+					p.push(microphone, speech)
 					p.run(95 * ms)
 				}
 				all := reports[*pionrtcp.ReceiverReport](speaker)

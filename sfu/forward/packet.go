@@ -159,12 +159,13 @@ func (p *packet) unpack(up *uplink) {
 // what is in redundant sound has payload types of its own, so that it is passed on only where they mean the same.
 func (l *Leg) suit(p *packet, now int64) (m CodecMap, payload []byte, ok bool) {
 	m, ok = l.codec(p.codec)
-	payload = p.payload()
+	payload, l.canSendRED = p.payload(), ok && p.codec == rtp.RED
 	if p.codec != rtp.RED || p.opusAt == 0 {
 		return m, payload, ok
 	}
 	inner, plain := l.codec(rtp.Opus)
-	if plain && (!ok || now >= l.lossyUntil || inner.PayloadType != p.opusType) {
+	l.canSendRED = ok && (!plain || inner.PayloadType == p.opusType)
+	if plain && (!l.canSendRED || now >= l.lossyUntil) {
 		l.peer.router.Counters.Unpacked++
 		return inner, payload[p.opusAt:], true
 	}

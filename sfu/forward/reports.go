@@ -125,7 +125,7 @@ func (p *Peer) onReportBlocks(blocks rtcp.ReportBlocks, now int64) {
 		} else if b.FractionLost >= redFraction && (l.kind == rtp.KindAudio || !l.peer.out.overflowed(now)) {
 			l.lossyUntil = now + redPatience
 		}
-		if _, hasRED := l.codec(rtp.RED); l.kind == rtp.KindAudio && !hasRED && l.track != nil {
+		if l.kind == rtp.KindAudio && l.track != nil && (!l.canSendRED || now >= l.lossyUntil) {
 			l.track.noteListenerLoss(b.FractionLost, now)
 		}
 		if l.kind == rtp.KindVideo {
