@@ -72,7 +72,7 @@ func planCI(t *tree) plan {
 		},
 		{
 			// A node's failure, and media through eBPF.
-			testPackage("internal/tests/clustertest", "TestSecondFailure", "TestKernelFanOutFallsBackAndReturns", "TestCapabilitiesAreDropped", "TestTrafficBetweenNodesIsEncrypted").withSuites("cluster"),
+			testPackage("internal/tests/clustertest", "TestSecondFailure", "TestDeltasOfAMeetingApply", "TestKernelFanOutFallsBackAndReturns", "TestCapabilitiesAreDropped", "TestTrafficBetweenNodesIsEncrypted").withSuites("cluster"),
 			// TURN and its packet filter in eBPF.
 			testPackage("internal/tests/turntest", "TestKernelOfAppliance", "TestGuardOfAppliance", "TestRelayProgram"),
 			testPackage("internal/tests/phonetest", "TestSoftphoneJoinsMeeting", "TestPhoneAtTrunkAddress"),

@@ -132,6 +132,34 @@ func TestSecondFailure(t *testing.T) {
 	}
 }
 
+// A delta that does not apply is followed by a whole checkpoint, so only the counters show the failure.
+func TestDeltasOfAMeetingApply(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	cluster := startCluster(t, lab.Config{})
+	m := startMeeting(t, cluster, 3, withoutVideo)
+	owner := m.waitUntilProtected()
+	chat := func(count, size int) {
+		for i := range count {
+			must.Eventually(t, func() error { // the rate of chat messages is limited
+				_, err := m.participants[i%len(m.participants)].Chat(must.Context(t), strings.Repeat("x", size))
+				return err
+			})
+		}
+	}
+	chat(12, 2000) // a small checkpoint is always sent whole
+	read := func(name string) float64 { return readMetric(t, owner, "sotto_cluster_checkpoint"+name+"_total") }
+	deltas, bytes := read("_deltas"), read("_bytes")
+	chat(6, 1)
+	if deltas, bytes = read("_deltas")-deltas, read("_bytes")-bytes; deltas < 6 || bytes/deltas > 4000 {
+		t.Errorf("six messages took %v deltas and %v bytes", deltas, bytes)
+	}
+	if gaps := must.Get(cluster.SumMetric(t.Context(), "sotto_cluster_checkpoint_gaps_total"))(t); gaps > 0 {
+		t.Errorf("%v deltas did not apply", gaps)
+	}
+	killProtectedOwner(t, m)
+	m.waitForMedia()
+}
+
 func TestTwoNodesAndAWitness(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	cluster := startCluster(t, lab.Config{Node: map[int]lab.NodeConfig{2: {TOML: "[cluster]\nwitness_only = true"}}})

@@ -20,6 +20,8 @@ import (
 	"github.com/sotto-edge/sotto/sfu"
 )
 
+const deferredWritesMetric = "sotto_sfu_shards_deferred_writes_total"
+
 // connectOver returns the settings of a client that has only the given transport of `sotto bench capacity`.
 func (n *limitedNode) connectOver(transport string) client.Config {
 	t, server := n.t, fmt.Sprintf("%s:%d", n.Addr, n.Ports.TURN)
@@ -34,6 +36,11 @@ func (n *limitedNode) connectOver(transport string) client.Config {
 	case "turn-tls":
 		conn = turn.NewSTUNConn(must.Get(tls.Dial("tcp", n.HTTPS().String(), appliancelab.InsecureTLS()))(t))
 	}
+	return allocate(t, server, conn)
+}
+
+// allocate returns the settings of a client that has only an allocation.
+func allocate(t *testing.T, server string, conn net.PacketConn) client.Config {
 	c := must.Get(turn.NewClient(&turn.ClientConfig{TURNServerAddr: server, Conn: conn, Username: "ann", Password: "her password", RTO: time.Second}))(t)
 	t.Cleanup(func() {
 		c.Close()
@@ -51,6 +58,18 @@ func (n *limitedNode) startBench(transport string) {
 	lab.StartProcess(t, nil, lab.Command(t, "bench", "capacity", "--url", n.url, "--ca", filepath.Join(n.DataDir, "tls/cert.pem"), "--token", token,
 		"--transport", transport, "--start", "60", "--max", "60", "--rate", "20", "--duration", "10m"))
 	must.WaitFor(t, "the load", func() bool { return n.readMetric("sotto_signaling_sessions") == 63 })
+}
+
+// expectBatchedWrites checks that the shard has written nearly all packets itself, in batches.
+func (n *limitedNode) expectBatchedWrites(transport string) {
+	sent := n.readMetric("sotto_sfu_shards_packets_out_total")
+	if transport == "udp" || transport == "turn" {
+		if batched := n.readMetric("sotto_sfu_socket_sent_datagrams_total"); batched < 0.99*sent {
+			n.t.Errorf("the shard has sent %v datagrams, for %v packets", batched, sent)
+		}
+	} else if rounds := n.readMetric(deferredWritesMetric); 100*rounds > sent {
+		n.t.Errorf("the shard left %v writes to goroutines, for %v packets", rounds, sent)
+	}
 }
 
 // Everybody uses one transport, and the node gets 60 % of the CPU time that they take. It admits meetings
@@ -74,9 +93,7 @@ turn = {enabled = true, users = ["ann:her password"]}`})
 				n.setQuota(whole * float64(29-step) / 30)
 				awaitMedia(t, first[0], time.Now().Add(250*time.Millisecond))
 			}
-			if rounds, sent := n.readMetric("sotto_sfu_shards_deferred_writes_total"), n.readMetric("sotto_sfu_shards_packets_out_total"); 100*rounds > sent {
-				t.Errorf("the shard left %v writes to goroutines, for %v packets", rounds, sent)
-			}
+			n.expectBatchedWrites(transport)
 			n.expectProtection(first, from, sfu.ResourceCPUQuota, "the CPU quota is nearly used up")
 		})
 	}
