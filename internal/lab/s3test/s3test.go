@@ -112,7 +112,9 @@ func (s *Service) List(t *testing.T, prefix string) (keys []string) {
 		if object.Err != nil {
 			t.Fatal(object.Err)
 		}
-		keys = append(keys, object.Key)
+		if !strings.HasSuffix(object.Key, ".sotto-probe") { // it exists during a health check
+			keys = append(keys, object.Key)
+		}
 	}
 	return keys
 }
