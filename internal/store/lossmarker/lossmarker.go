@@ -62,8 +62,11 @@ func fileExists(file string) bool {
 }
 
 // Open calls open, which may create the database, and then writes the marker. It only logs a marker that it
-// cannot write, because a full disk must not prevent the start.
+// cannot write, because a full disk must not prevent the start. It refuses an unfinished restore.
 func (m Marker) Open(ctx context.Context, log *slog.Logger, open func() error) error {
+	if err := m.checkRestoreFinished(); err != nil {
+		return err
+	}
 	write := m.Write
 	if m.usesPostgres() {
 		var current origin
@@ -124,9 +127,6 @@ func (m Marker) IsFileLost() bool {
 // again by another node, or if the move from SQLite has not begun or not finished. It creates nothing, so
 // that a restore finds the database empty. An unfinished restore is another error.
 func (m Marker) Check(ctx context.Context) error {
-	if err := m.checkRestoreFinished(); err != nil {
-		return err
-	}
 	if m.usesPostgres() && !m.exists() {
 		if _, _, err := m.inspectPostgres(ctx); err != nil {
 			return err

@@ -236,24 +236,43 @@ func TestMoveToPostgres(t *testing.T) {
 	}.sweep)
 }
 
+func (in *installation) formatSetup() []string {
+	return []string{
+		"setup", "ada@example.org", "--host", in.HTTPS().String(), "--data", in.DataDir, "--backup-to", in.locate("backup"), "--kit-file", in.locate("kit"),
+		"--set", fmt.Sprint("server.admin_listen=127.0.0.1:", in.Ports.Admin), "--set", "media.kernel_fan_out=false",
+	}
+}
+
 // The setup of the smaller programs needs systemd.
 func TestSetup(t *testing.T) {
-	var setup []string
 	scenario{
 		program: full,
-		prepare: func(t *testing.T, in *installation) {
-			must.Succeed(t, os.Remove(in.ConfigFile))
-			setup = []string{
-				"setup", "ada@example.org", "--host", in.HTTPS().String(), "--data", in.DataDir, "--backup-to", in.locate("backup"), "--kit-file", in.locate("kit"),
-				"--set", "server.admin_listen=" + strings.TrimPrefix(in.AdminURL, "https://"), "--set", "media.kernel_fan_out=false",
-			}
-		},
-		run: func(t *testing.T, in *installation, tr *tracer) { in.trace(t, tr, setup...) },
+		prepare: func(t *testing.T, in *installation) { must.Succeed(t, os.Remove(in.ConfigFile)) },
+		run:     func(t *testing.T, in *installation, tr *tracer) { in.trace(t, tr, in.formatSetup()...) },
 		recover: func(t *testing.T, in *installation) {
-			in.repeat(t, setup, "already holds an installation")
+			in.repeat(t, in.formatSetup(), "already holds an installation")
 			in.start(t)
 			in.checkData(t)
 			must.Succeed(t, in.Shutdown(), in.run(t, "restore", "--verify", "--kit", in.locate("kit")))
+		},
+	}.sweep(t)
+}
+
+// The machine is new: it has neither the configuration nor the data.
+func TestRestoreWithKit(t *testing.T) {
+	scenario{
+		program: full,
+		prepare: func(t *testing.T, in *installation) {
+			must.Succeed(t, os.Remove(in.ConfigFile), in.run(t, in.formatSetup()...))
+			in.start(t)
+			must.Succeed(t, in.write(must.Context(t)), in.run(t, "backup"), in.Shutdown(), os.Remove(in.ConfigFile), os.RemoveAll(in.DataDir))
+		},
+		run: func(t *testing.T, in *installation, tr *tracer) {
+			in.trace(t, tr, "restore", "--kit", in.locate("kit"))
+		},
+		recover: func(t *testing.T, in *installation) {
+			in.repeat(t, []string{"restore", "--kit", in.locate("kit")}, "already exists")
+			in.checkServer(t)
 		},
 	}.sweep(t)
 }
