@@ -111,6 +111,26 @@ test('OIDC: a new user signs in, reads messages and is verified in a meeting', {
   assert.match(await ctl('groups', 'members', 'Sales'), /olivia@example.org/)
 })
 
+for (const order of [[0, 1], [1, 0]]) {
+  test(`two tabs at the provider each end signed in at their own page, in the order ${order}`, { timeout }, async () => {
+    const paths = ['/recordings', '/calls']
+    const { page } = await beginSignIn(oidcUsers.olivia.email, paths[0])
+    await page.waitForSelector('#username')
+    const tabs = [page, await page.context().newPage()]
+    await tabs[1].goto(server.url + paths[1])
+    await tabs[1].fill('#email', oidcUsers.olivia.email)
+    await tabs[1].keyboard.press('Enter')
+    await tabs[1].waitForSelector('#username')
+    for (const i of order) {
+      await oidc.logIn(tabs[i], 'olivia')
+      await tabs[i].waitForURL(server.url + paths[i])
+      await signedInUser({ page: tabs[i] })
+      assert.equal(await tabs[i].isVisible('.problem'), false)
+    }
+    await page.context().close()
+  })
+}
+
 test('an address alone links nothing; its owner links the account', { timeout }, async () => {
   const device = await beginSignIn(alice.email)
   await oidc.logIn(device.page, 'alice')

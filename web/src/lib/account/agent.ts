@@ -104,7 +104,7 @@ export class Agent {
       keys: () => this.keys(), connectKms: (email, caller) => this.connectKms(email, caller),
     };
     this.pendingSignIn = new PendingSignIn({
-      vault: surroundings.vault, deviceName: surroundings.deviceName,
+      vault: surroundings.vault, deviceName: surroundings.deviceName, alone: (work) => surroundings.alone(work),
       request: (method, path, request) => this.request(method, path, request),
       openSession: (grant, device) => this.begin(grant, device),
     });

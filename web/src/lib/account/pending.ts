@@ -1,6 +1,5 @@
-// A sign-in that takes several requests. It lives in the worker and owns the new device key, which
-// is stored so that the sign-in survives a navigation to an identity provider. The page cannot call
-// it, because its responses contain tokens.
+// A sign-in that takes several requests. It lives in the worker and owns the new device key. The page
+// cannot call it, because its responses contain tokens.
 
 import { Failure } from '../api';
 import type { Identity } from '../schema';
@@ -8,6 +7,7 @@ import { newDevice } from './device';
 import type { Device } from './device';
 import type { Grant, Request } from './identity';
 import type { Vault } from './vault';
+import { pendingRecords } from './vaultrecords';
 
 export type FactorMethod = SecondFactorStep['methods'][number];
 
@@ -20,10 +20,15 @@ export type SecondFactorStep = Identity['SecondFactorStep'];
  */
 export type SignInProgress = Omit<Identity['SignInStep'], 'session'>;
 
+/** How many tabs can be at an identity provider at once. */
+const maxStoredKeys = 20;
+
 export interface SignInHost {
   readonly vault: Vault;
   readonly deviceName: string;
   request<T>(method: string, path: string, request: Request): Promise<T>;
+  /** Runs work while no other tab runs any. */
+  alone(work: () => Promise<void>): Promise<void>;
   /** Stores the session and tells the page. */
   openSession(grant: Grant, device: Device): Promise<void>;
 }
@@ -52,12 +57,22 @@ export class PendingSignIn {
   async start(): Promise<void> {
     this.withheld = null;
     this.device = this.reserved ?? await newDevice();
-    await this.host.vault.put('signIn', this.device);
+  }
+
+  /** Stores that key for a flow, so that it survives the navigation to an identity provider. */
+  storeKey(flow: string): Promise<void> {
+    const { vault } = this.host;
+    return this.host.alone(async () => vault.put('flowKeys', [...await vault.get('flowKeys') ?? [], { flow, device: this.device! }].slice(-maxStoredKeys)));
+  }
+
+  /** Continues the sign-in of a flow. */
+  async loadKey(flow: string): Promise<void> {
+    const { vault } = this.host;
+    this.device = (await vault.get('flowKeys'))?.find((key) => key.flow === flow)?.device ?? await vault.get('signIn') ?? null;
   }
 
   /** Posts a request with a proof of that key. `once` forbids sending it again if the response is lost. */
   async post<T>(path: string, body: object, once = false): Promise<T> {
-    this.device ??= (await this.host.vault.get('signIn')) ?? null;
     if (!this.device) throw new Failure('flow_expired');
     return this.host.request<T>('POST', path, { body, device: this.device, once });
   }
@@ -75,7 +90,7 @@ export class PendingSignIn {
     const { withheld, device } = this;
     if (!withheld || !device) return;
     this.withheld = this.device = this.reserved = null;
-    await this.host.vault.delete('signIn');
+    for (const name of pendingRecords) await this.host.vault.delete(name);
     await this.host.openSession(withheld, device);
   }
 }

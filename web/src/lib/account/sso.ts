@@ -86,7 +86,7 @@ export class SingleSignOn {
     return this.beginSignedIn(`/v1/providers/${encodeURIComponent(provider)}/test-sign-in`, 'test');
   }
 
-  /** Finishes the flow whose response was captured. Resolves to null if there is none, or if the page is leaving for the provider. */
+  /** Finishes the flow whose response was captured. Resolves to null if there is none or it is no longer needed, or if the page is leaving for the provider. */
   async resume(): Promise<SsoResult | null> {
     const captured = takeProviderResponse();
     if (!captured) return null;
@@ -105,6 +105,7 @@ export class SingleSignOn {
       await Promise.all(parts.map((part) => this.account.do.callIdentity('POST', '/v1/me/sso/parts', part)));
       return await this.account.do.callIdentity('POST', '/v1/me/sso/responses', last) as SsoResult;
     }
+    if ((await this.account.settled()).user) return null; // another tab has signed in meanwhile
     await Promise.all(parts.map((part) => this.service.uploadPart(part)));
     return this.service.submit(last);
   }

@@ -6,7 +6,10 @@ export type Purpose = 'signIn' | 'restart' | 'link' | 'test';
 /** What the page remembers while the browser is at the provider. The flow is useless without the device key. */
 interface SavedFlow { readonly flow: string; readonly state: string; readonly purpose: Purpose; readonly returnTo: string }
 
+/** Each tab keeps its own flow. The latest one is also in localStorage, because a provider may return in a new tab. */
 const storageKey = 'sotto.sso';
+
+const readFlow = (storage: Storage): SavedFlow | null => JSON.parse(storage.getItem(storageKey) ?? 'null') as SavedFlow | null;
 
 let captured: { readonly response: URLSearchParams; readonly saved: SavedFlow | null } | null = null;
 
@@ -20,10 +23,12 @@ export function readProviderResponse({ hash, search }: Pick<URL, 'hash' | 'searc
 export function captureProviderResponse(fallback?: string): void {
   const response = readProviderResponse(location);
   if (!response) return history.replaceState(null, '', fallback);
-  const saved = JSON.parse(localStorage.getItem(storageKey) ?? 'null') as SavedFlow | null;
+  const isLatest = readFlow(localStorage)?.state === (response.get('state') ?? response.get('RelayState'));
+  const saved = readFlow(isLatest ? localStorage : sessionStorage);
   // At the public name, the console shares the web client's redirect URI.
   if (fallback && saved?.returnTo.startsWith('/console/')) return location.replace(`/console/${location.search}${location.hash}`);
-  localStorage.removeItem(storageKey);
+  if (isLatest) localStorage.removeItem(storageKey);
+  sessionStorage.removeItem(storageKey);
   captured = { response, saved };
   history.replaceState(null, '', saved?.returnTo ?? fallback ?? location.pathname);
 }
@@ -41,5 +46,5 @@ export function takeProviderResponse(): typeof captured {
 }
 
 export function saveFlow(flow: SavedFlow): void {
-  localStorage.setItem(storageKey, JSON.stringify(flow));
+  for (const storage of [sessionStorage, localStorage]) storage.setItem(storageKey, JSON.stringify(flow));
 }

@@ -16,14 +16,18 @@ export class SsoService {
 
   async begin(choice: ProviderChoice, origin: string): Promise<SsoFlow> {
     await this.pending.start();
-    return this.pending.post('/v1/sso/flows', { ...choice, origin, deviceName: this.pending.deviceName });
+    const started = await this.pending.post<SsoFlow>('/v1/sso/flows', { ...choice, origin, deviceName: this.pending.deviceName });
+    await this.pending.storeKey(started.flow);
+    return started;
   }
 
-  uploadPart(part: SsoResponse): Promise<void> {
+  async uploadPart(part: SsoResponse): Promise<void> {
+    await this.pending.loadKey(part.flow);
     return this.pending.post('/v1/sso/parts', part);
   }
 
-  submit(last: SsoResponse): Promise<SignInProgress> {
+  async submit(last: SsoResponse): Promise<SignInProgress> {
+    await this.pending.loadKey(last.flow);
     return this.pending.step('/v1/sso/responses', last);
   }
 }

@@ -45,12 +45,16 @@ export interface LockRecord extends RetiredKey {
 /** The records that are encrypted under the key of the application lock, if there is one. */
 export const protectedRecords: readonly (keyof Contents)[] = ['session', 'outbox', 'cache', 'callChats'];
 
+/** The records of unfinished sign-ins. */
+export const pendingRecords = ['flowKeys', 'signIn'] as const;
+
 export interface Contents {
   lock: LockRecord;
   device: Device;
   trust: Known;
   session: Kept;
-  signIn: Device; // the key of an unfinished sign-in
+  flowKeys: readonly { flow: string; device: Device }[]; // of the unfinished single sign-ons
+  signIn: Device; // the one such key that version 1.2 and earlier stored
   outbox: StoredOutbox;
   cache: { device: string; key: Bytes }; // the key of the offline cache, and its sign-in
   callChats: { device: string; chats: readonly PendingChat[] };
