@@ -26,7 +26,7 @@ var (
 	deletePosition           = Domain.Query(`DELETE FROM msg_read WHERE space = ? AND account = ? AND thread = ?`)
 	deleteRedundantPositions = Domain.Query(`DELETE FROM msg_read WHERE space = ? AND account = ? AND last_read <= ? AND NOT EXISTS (
 		SELECT 1 FROM msg_message g WHERE g.space = msg_read.space AND g.thread = msg_read.thread
-		AND g.sequence > msg_read.last_read AND g.sequence <= ? AND g.sender <> msg_read.account)`)
+		AND g.sequence > msg_read.last_read AND g.sequence <= ? AND g.sender <> msg_read.account AND g.deleted_by = '')`)
 	deleteExpiredPositions = Domain.Query(`DELETE FROM msg_read WHERE space = ? AND thread <> 0 AND NOT EXISTS (
 		SELECT 1 FROM msg_message g WHERE g.space = msg_read.space AND g.sequence = msg_read.thread)`)
 	deleteFormerPositions = Domain.Query(`DELETE FROM msg_read` + ofFormerMembers)

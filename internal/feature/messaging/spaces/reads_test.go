@@ -59,7 +59,7 @@ func TestReadStatePerThread(t *testing.T) {
 		f.mark(wire.ReadMark{Thread: 3, Read: 1000})
 		f.expectUnread("all read", "7 [] []")
 		must.Get(f.Messages.Delete(f.Context(), alice, group, f.post(alice, 3, bob).Sequence))(f)
-		f.expectUnread("a deleted mention", "7 [{3 8 8 1}] []")
+		f.expectUnread("a deleted mention", "7 [] []")
 
 		f.expect(f.Spaces.MarkThread(f.Context(), bob, group, wire.ReadMark{Thread: 99, Read: 1}), wire.CodeNotFound)
 		f.expect(f.Spaces.MarkThread(f.Context(), carol, group, wire.ReadMark{Read: 1}), wire.CodeNotFound)
@@ -143,5 +143,23 @@ func TestGroupMentions(t *testing.T) {
 		if space.Unread != nil || space.Mentioned != 0 || len(page.Messages) > 0 {
 			t.Errorf("the bot got %+v and %+v", space, page)
 		}
+	})
+}
+
+func TestDeletedMessagesAreNotUnread(t *testing.T) {
+	each(t, func(f fixture) {
+		for _, thread := range []int64{0, 0, 0, 1, 1, 2} {
+			f.post(alice, thread)
+		}
+		remove := func(sequences ...int64) {
+			for _, sequence := range sequences {
+				must.Get(f.Messages.Delete(f.Context(), alice, group, sequence))(f)
+			}
+		}
+		remove(3, 4)
+		f.expectUnread("by the position of the space", "0 [{2 6 6 1} {1 5 5 1} {0 1 2 2}] []")
+		f.post(bob, 0)
+		remove(1, 6)
+		f.expectUnread("by the positions of the threads", "7 [{1 5 5 1} {0 2 2 1}] []")
 	})
 }

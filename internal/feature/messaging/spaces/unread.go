@@ -7,7 +7,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-const unreadInMain = ` FROM msg_message WHERE space = ? AND thread = 0 AND sequence > ? AND sender <> ? ORDER BY sequence`
+const unreadInMain = ` FROM msg_message WHERE space = ? AND thread = 0 AND sequence > ? AND sender <> ? AND deleted_by = '' ORDER BY sequence`
 
 var (
 	hasPositions  = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_read WHERE space = ? AND account = ?)`)
@@ -17,8 +17,8 @@ var (
 	// on the sender, because sending advances the position of the space.
 	summarizeThreads = Domain.Query(`SELECT r.thread, min(g.sequence), max(g.sequence), count(*) FROM msg_read r CROSS JOIN msg_message g
 		WHERE r.space = ? AND r.account = ? AND r.thread <> 0
-		AND g.space = r.space AND g.thread = r.thread AND g.sequence > r.last_read AND g.sender <> r.account GROUP BY r.thread
-		UNION ALL SELECT thread + 0, min(sequence), max(sequence), count(*) FROM msg_message WHERE space = ? AND thread <> 0 AND sequence > ?
+		AND g.space = r.space AND g.thread = r.thread AND g.sequence > r.last_read AND g.sender <> r.account AND g.deleted_by = '' GROUP BY r.thread
+		UNION ALL SELECT thread + 0, min(sequence), max(sequence), count(*) FROM msg_message WHERE space = ? AND thread <> 0 AND sequence > ? AND deleted_by = ''
 		AND thread NOT IN (SELECT thread FROM msg_read WHERE space = ? AND account = ?) GROUP BY thread + 0
 		ORDER BY 3 DESC`)
 	listUnreadMentions = Domain.Query(`SELECT g.thread, g.sequence FROM msg_message g

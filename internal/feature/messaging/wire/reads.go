@@ -10,7 +10,7 @@ const (
 	MentionHere = "here@mention.invalid"
 )
 
-// Unread is what a member has not read in a space. It excludes the member's own messages.
+// Unread is what a member has not read in a space. It excludes deleted messages and the member's own.
 type Unread struct {
 	Threads  []UnreadThread  `json:"threads" nullable:"false" doc:"The 200 most recently active threads, the followed ones, and those of the mentions."`
 	Mentions []UnreadMention `json:"mentions" nullable:"false" doc:"The latest 200."`

@@ -29,6 +29,17 @@ test('a message that overtakes a state counts once, and its deletion removes the
   expect([reads.countUnread(), reads.hasMention()]).toEqual([1, false]);
 });
 
+test('a deleted message stops counting, whether or not the state has it', async () => {
+  const { reads } = createReads(withReply, { ...allRead, sequence: 5, version: 7 });
+  const deleted = { ...mention, accounts: [], deletedBy: mention.sender };
+  reads.noteMessage(mention);
+  reads.noteMessage({ ...deleted, version: 6 });
+  expect(reads.countUnread()).toBe(1);
+  reads.noteMessage({ ...deleted, sequence: 2, version: 7 });
+  await vi.runAllTimersAsync();
+  expect(reads.countUnread()).toBe(0);
+});
+
 test('a failed mark is sent again, and an outdated state does not undo it', async () => {
   const { reads, call } = createReads(withReply);
   call.mockRejectedValueOnce(new Failure('network'));

@@ -145,14 +145,15 @@ export class Reads {
     });
   }
 
-  noteMessage({ sequence, version, thread = 0, replies, kind, sender, accounts, revision, created }: wire.Message): void {
+  noteMessage({ sequence, version, thread = 0, replies, kind, sender, accounts, revision, created, deletedBy }: wire.Message): void {
     const { account } = this.services.backend;
     if (!this.services.backend.tracksThreads) return;
     if (sequence > this.latest.sequence) this.latest = { sequence, createdAt: Date.parse(created) };
     if (sender === account && (thread > 0 || replies === 1)) this.joinThread(thread || sequence, version);
     if (version <= (this.arrivals.get(sequence)?.version ?? this.state.version) || sender === account) return;
     const mention = kind === 'text' && includesAccount(accounts ?? [], account);
-    this.arrivals.set(sequence, { sequence, version, thread, mention });
+    if (deletedBy && this.findThread(thread)) this.scheduleSync(); // the appliance's summary may count it
+    this.arrivals.set(sequence, { sequence, version, thread, mention, deleted: Boolean(deletedBy) });
     if (mention && revision && sequence <= this.state.sequence && this.findThread(thread)) this.scheduleSync(); // an edit may have added it
     this.invalidate();
   }

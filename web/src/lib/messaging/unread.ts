@@ -8,6 +8,7 @@ export interface Arrival {
   readonly version: number;
   readonly thread: number;
   readonly mention: boolean;
+  readonly deleted: boolean;
 }
 
 /** A change of a thread's read state. */
@@ -67,9 +68,9 @@ export function computeUnread(state: wire.Space, arrivals: Iterable<Arrival>, ma
     if (entry && read < entry.last) threads.set(thread, { ...entry, first: Math.max(entry.first, read + 1) });
     else threads.delete(thread);
   }
-  for (const { sequence, thread, mention } of arrivals) {
+  for (const { sequence, thread, mention, deleted } of arrivals) {
     if (!mention) mentions.delete(sequence);
-    if (sequence <= Math.max(state.sequence, marks.get(thread)?.read ?? 0)) continue;
+    if (deleted || sequence <= Math.max(state.sequence, marks.get(thread)?.read ?? 0)) continue;
     const { first = sequence, last = sequence, count = 0 } = threads.get(thread) ?? {};
     threads.set(thread, { thread, first: Math.min(first, sequence), last: Math.max(last, sequence), count: count + 1 });
     if (mention) mentions.set(sequence, { thread, sequence });

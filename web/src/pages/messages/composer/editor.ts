@@ -131,6 +131,8 @@ export class Editor {
     const content = mentions.encode(trimMessage(text), space.members.isPaged ? await fetchMentionable(client, space, text) : listMentionable(client, space));
     const edited = addQuoteFallback({ ...message.content, ...content }, this.space.id, shareOrigin());
     const isSaved = content.text === message.content?.text || await runAction(this.messaging, space.edit(message, edited));
+    const isAdded = (account: string): boolean => account !== client.account && !message.content?.mentions?.includes(account);
+    if (isSaved && content.text !== message.content?.text && content.mentions.some(isAdded)) this.messaging.app.notice(m('editNotifiesNobody'), 'warn');
     const open = this.edit.get() ?? (isSaved ? null : edit);
     if (open?.message !== message) return;
     // Saving again replaces the newest revision, also after a conflict.

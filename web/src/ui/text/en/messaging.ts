@@ -125,6 +125,7 @@ export default {
   uploading: 'Uploading {name}',
   fileProgress: '{done} of {size}',
   uploadWaiting: '{done} of {size} · Reconnecting…',
+  editNotifiesNobody: 'People you mention in an edit are not notified. To notify them, send a new message.',
   uploadsIncomplete: 'Wait for the uploads to finish, or remove them.',
   tooManyFiles: 'A message can have up to {count} files.',
   download: 'Download',

@@ -127,6 +127,7 @@ export default {
   uploading: '{name} をアップロード中',
   fileProgress: '{done} / {size}',
   uploadWaiting: '{done} / {size}・再接続中…',
+  editNotifiesNobody: '編集で追加したメンションは通知されません。通知するには、新しいメッセージを送信してください。',
   uploadsIncomplete: 'アップロードの完了を待つか、添付を取り消してください。',
   tooManyFiles: '1 件のメッセージに添付できるファイルは {count} 個までです。',
   download: 'ダウンロード',
