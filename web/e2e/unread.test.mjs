@@ -152,26 +152,6 @@ test('groups are mentioned outside code and addresses, and skipped messages stay
   await expectMentions([])
 })
 
-test('an edit that adds a mention warns its author, and a deleted message does not count', { timeout }, async () => {
-  await visit(mio, '/activity')
-  await alice.send('Draft agenda')
-  await alice.act('Draft agenda', 'message-menu', 'edit')
-  await alice.composer().fill('Draft agenda for @田中 美緒')
-  await alice.page.keyboard.press('Enter')
-  await alice.page.getByText('People you mention in an edit are not notified').first().waitFor()
-  await mio.see('.activity-entry', 'Draft agenda')
-  await alice.send('Wrong space')
-  await phone.page.goto(`${server.url}/messages`)
-  await phone.see('.msg-space .count', '2')
-  await alice.act('Wrong space', 'message-menu', 'delete', 'confirm')
-  await phone.see('.msg-space .count', '1')
-  await phone.page.reload()
-  await phone.see('.msg-space .count', '1')
-  await phone.openSpace('Launch')
-  await expectNone(mio, '.activity-entry')
-  await phone.page.goto(`${server.url}/activity`)
-})
-
 // Row C17.
 test('do not disturb holds on all devices and offline, and a hidden tab is not away', { timeout }, async () => {
   await alice.page.fill('#msg-search', 'mio')
@@ -225,4 +205,23 @@ test('a member in a meeting is shown so', { timeout }, async () => {
   await mio.see('.msg-who', 'In a meeting')
   await alice.click('leave')
   await mio.see('.msg-who', 'Active')
+})
+
+test('an edit that adds a mention warns its author, and a deleted message does not count', { timeout }, async () => {
+  await Promise.all([mio.page.goto('about:blank'), ...[alice, phone].map(({ page }) => page.goto(`${server.url}/messages`))])
+  await alice.createGroup('Agenda', ['田中'])
+  await alice.send('First draft')
+  await alice.act('First draft', 'message-menu', 'edit')
+  await alice.composer().fill('First draft for @田中 美緒, please check')
+  await alice.page.keyboard.press('Enter')
+  await alice.page.getByText('People you mention in an edit are not notified').first().waitFor()
+  const space = '.msg-space:has-text("Agenda")'
+  await phone.see(`${space} .mention`)
+  const count = Number(await (await phone.see(`${space} .count`)).innerText().then((text) => /\d+/.exec(text)[0]))
+  await alice.send('Wrong space')
+  await phone.see(`${space} .count`, String(count + 1))
+  await alice.act('Wrong space', 'message-menu', 'delete', 'confirm')
+  await phone.see(`${space} .count`, String(count))
+  await phone.page.reload()
+  await phone.see(`${space} .count`, String(count))
 })

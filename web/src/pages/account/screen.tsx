@@ -94,7 +94,9 @@ export function AccountScreen({ app, page }: { app: AccountHost; page: AccountPa
   const accountState = useStore(app.account.store);
   const content = selectContent(accountState, page);
   const previous = useRef<Content>('loading');
-  const hasJustSignedIn = content === 'mine' && page !== 'mine' && previous.current !== 'loading' && previous.current !== 'mine';
+  // Another tab may have signed in while this one was at an identity provider.
+  const hasDestination = page === 'sign-in' && new URLSearchParams(location.search).has('to');
+  const hasJustSignedIn = content === 'mine' && page !== 'mine' && (hasDestination || (previous.current !== 'loading' && previous.current !== 'mine'));
   const needsSignIn = isAuthorization(content) && !accountState.user;
 
   useLayoutEffect(() => {
