@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { ConsoleLab, administrator } from './console.mjs'
+import { readSecret } from './consolesteps.mjs'
 import { startOidcProvider } from './providers.mjs'
 import { readTotpKey, totp } from './totp.mjs'
 
@@ -47,6 +48,16 @@ test('the first-run guide creates the administrator, adds a second factor and sh
   recoveryCodes = (await ui.download('download-codes')).content.toString().trim().split('\n')
   await ui.press('codes-saved')
   await ui.see('.card', /second factor.*Done/)
+
+  await ui.see('.card', /Invite a colleague.*To do/)
+  await ui.press('invite')
+  await ui.fill({ email: 'colleague@example.org' })
+  await ui.press(ui.action('submit', ui.page.locator('dialog[open]')))
+  assert.match(await readSecret(ui), /\/sign-up#email=colleague/)
+  await ui.see('.card', /Invite a colleague.*Done/)
+  const [application] = await Promise.all([ui.page.context().waitForEvent('page'), ui.press('open-application')])
+  await application.waitForSelector('a[href^="/sign-in"]')
+  await application.close()
 
   await signOut(ui)
   await ui.review('sign-in')

@@ -4,7 +4,7 @@ import type { Identity } from '../api/schema';
 import { account } from '../session';
 import { Button, DataTable, FormDialog, Loaded, TextField, api, confirmAction, formatDateTime, openDialog, showSecret, useForm, useQuery } from '../ui';
 import { MailCodeForm, isMailable, mailCode, useMailSettings } from './mailcode';
-import { readShareOrigin, useNames } from './names';
+import { readClientOrigin, readShareOrigin, useNames } from './names';
 import { RoleBadges } from './parts';
 import { RolesField } from './roles';
 
@@ -16,8 +16,9 @@ function InviteDialog(): VNode {
   const form = useForm({ email: '', roles: ['member'] as readonly string[] });
   const submit = async (): Promise<void> => {
     const { email, roles } = form.values;
-    const origin = await readShareOrigin();
-    showSecret(t('invitationLink'), origin + await account.do.invite(email.trim(), roles), t('invitationHelp', { email }), <MailCodeForm email={email.trim()} roles={roles} />);
+    const [origin, local] = await Promise.all([readShareOrigin(), readClientOrigin()]);
+    const help = <><p>{t('invitationHelp', { email })}</p>{origin !== local && <p>{t('invitationAddress', { local })}</p>}</>;
+    showSecret(t('invitationLink'), origin + await account.do.invite(email.trim(), roles), help, <MailCodeForm email={email.trim()} roles={roles} />);
   };
   return (
     <FormDialog title={t('invite')} submitLabel={t('createInvitation')} onSubmit={submit}>

@@ -2,6 +2,8 @@ import type { VNode } from 'preact';
 import { OwnFactors } from '../../../lib/account/factors';
 import { FactorSettings } from '../../account/factors/settings';
 import { consoleText } from '../../../ui/text/console';
+import { InviteButton } from '../accounts/invitations';
+import { isAdministrator, readClientOrigin } from '../accounts/names';
 import type { Admin } from '../api/schema';
 import { keyAccess } from '../keys/officer';
 import { account, hasFeature, principal } from '../session';
@@ -64,6 +66,29 @@ function DoctorStep(): VNode {
   );
 }
 
+function InvitationStep(): VNode {
+  const { data, error } = useQuery(async () => {
+    const [{ invitations }, { users }] = await Promise.all([api.get('/v1/invitations'), api.get('/v1/users', { query: { limit: 2 } })]);
+    return invitations.length > 0 || users.length > 1;
+  });
+  return (
+    <Card title={t('invite')} description={t('inviteText')} actions={<StepState done={data} />}>
+      <ErrorNotice error={error} onRetry={reloadQueries} />
+      <div><InviteButton /></div>
+    </Card>
+  );
+}
+
+function ApplicationStep(): VNode {
+  const query = useQuery(readClientOrigin);
+  const needsSignIn = principal.get()?.kind === 'account' && query.data !== undefined && query.data !== location.origin;
+  return (
+    <Card title={t('open')} description={needsSignIn && t('openText')}>
+      <Loaded query={query}>{(origin) => <div><a class="button" data-action="open-application" href={origin} target="_blank" rel="noreferrer">{origin}</a></div>}</Loaded>
+    </Card>
+  );
+}
+
 function Setup(): VNode {
   const user = principal.get();
   return (
@@ -74,6 +99,8 @@ function Setup(): VNode {
         {user && keyAccess(user) !== 'none' && <FeatureStep />}
         {user?.kind === 'account' && <SecondFactorStep />}
         <DoctorStep />
+        {isAdministrator() && <InvitationStep />}
+        <ApplicationStep />
       </div>
     </>
   );

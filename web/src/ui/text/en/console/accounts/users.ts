@@ -12,6 +12,7 @@ export default {
   createInvitation: 'Create invitation',
   invitationLink: 'Invitation link',
   invitationHelp: 'Send this link to {email}. It works once, within seven days.',
+  invitationAddress: 'The link has the server’s network address, because other computers cannot open {local}.',
   invitedBy: 'Invited by',
   noInvitations: 'No pending invitations',
   expires: 'Expires',

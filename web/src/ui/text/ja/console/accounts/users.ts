@@ -14,6 +14,7 @@ export default {
   createInvitation: '招待を作成',
   invitationLink: '招待リンク',
   invitationHelp: 'このリンクを {email} に送ってください。7 日以内に 1 回だけ使用できます。',
+  invitationAddress: '{local} はほかのコンピューターから開けないため、リンクにはサーバーのネットワークアドレスを使用しています。',
   invitedBy: '招待者',
   noInvitations: '保留中の招待はありません',
   expires: '有効期限',
