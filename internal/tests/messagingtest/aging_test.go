@@ -284,9 +284,9 @@ func TestOrganizationAgesByTwoYears(t *testing.T) {
 	t.Log("rows after one year:", afterOneYear, "and after two:", l.countRows())
 	awaitStoredFiles(t, l.Lab, 3)
 	l.visitDatabases(func(db *sql.DB, table string) {
-		const selectOld = `SELECT DISTINCT CASE WHEN actor || object LIKE ? THEN 'held' ELSE event END AS name FROM id_audit WHERE at < ?`
+		const selectOld = `SELECT DISTINCT CASE WHEN actor || object LIKE ? THEN 'held' ELSE event || ':' || object END AS name FROM id_audit WHERE at < ? ORDER BY 1`
 		if id, _, _ := strings.Cut(held, "@"); table == "id_audit" {
-			if got := l.queryTexts(db, selectOld, "%"+id+"%", time.Now().Add(-agedDays*day).UnixMicro()); fmt.Sprint(got) != "[held]" {
+			if got := l.queryTexts(db, selectOld, "%"+id+"%", time.Now().Add(-agedDays*day).UnixMicro()); fmt.Sprint(got) != "[held invitation.create:"+messaginglab.Email("Henry")+"]" {
 				t.Errorf("expired audit records: %v, want only those of the held account", got)
 			}
 		}
