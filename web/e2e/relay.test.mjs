@@ -8,6 +8,7 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { setTimeout as pause } from 'node:timers/promises'
 import { chromium, firefox, link, root, Server, until } from './lab.mjs'
 import { unless } from './suites.mjs'
 
@@ -146,3 +147,64 @@ test('three browsers meet through TURN over TLS on the HTTPS port', { timeout: 1
 // Rows C9 and TR5.
 test('three browsers meet through ICE-TCP on the HTTPS port', { skip: unless('browsers'), timeout: 180_000 }, () =>
   meetThroughFirewall(host, '', [['tcp', 8443]], /^(host|prflx) tcp to 8443$/))
+
+/** Runs in a page: its camera shows noise, which takes all the bitrate that it gets. */
+function showNoise() {
+  const capture = navigator.mediaDevices.getUserMedia
+  navigator.mediaDevices.getUserMedia = async (want) => {
+    if (!want.video) return capture(want)
+    const context = Object.assign(document.createElement('canvas'), { width: 960, height: 540 }).getContext('2d')
+    const image = context.createImageData(320, 360)
+    setInterval(() => {
+      for (let i = 0; i < image.data.length; i++) image.data[i] = i % 4 === 3 ? 255 : 100 + Math.random() * 56
+      context.putImageData(image, 0, 0)
+    }, 66)
+    const audio = want.audio ? (await capture({ audio: true })).getTracks() : []
+    return new MediaStream([...context.canvas.captureStream().getTracks(), ...audio])
+  }
+}
+
+const countReceived = (p) => p.do(async () => {
+  const streams = [...(await window.sotto.pc.getStats()).values()].filter((s) => s.type === 'inbound-rtp')
+  const sum = (kind, field) => streams.reduce((total, s) => total + (s.kind === kind ? s[field] ?? 0 : 0), 0)
+  return { audio: sum('audio', 'packetsReceived'), lost: sum('audio', 'packetsLost'), videoBytes: sum('video', 'bytesReceived') }
+})
+
+for (const algorithm of ['cubic', 'bbr']) {
+  test(`a link that slows down loses no audio through TURN over TLS, with ${algorithm}`, { skip: unless('browsers'), timeout: 300_000 }, async (t) => {
+    for (const n of [0, 2]) far.inside('ip', 'route', 'replace', `198.18.${10 + n}.2`, 'dev', `peer${n}`, 'congctl', algorithm)
+    firewall(far, ['tcp', 8443])
+    await serve(host, relay)
+    const room = JSON.parse(run(server.binary, 'ctl', 'conferences', 'open', '-json', '-data', server.data)).room
+    const [ann, ...others] = people
+    const speaker = await ann.browser.person(ann.name, link(server, room, ann.name), { tone: ann.tone, hue: ann.hue, prepare: (page) => page.addInitScript(showNoise) })
+    const listeners = []
+    for (const p of others) listeners.push(await p.browser.person(p.name, link(server, room, p.name, '&camera=off&microphone=off'), {}))
+    t.after(() => Promise.all([speaker, ...listeners].map((p) => p.close())))
+    for (const p of listeners) {
+      await until(`${p.name} receives 500 kbit/s`, async () => {
+        const { videoBytes } = await countReceived(p)
+        await pause(1000)
+        const bytes = (await countReceived(p)).videoBytes - videoBytes
+        assert.ok(bytes > 62_500, `${bytes} bytes in a second`)
+        return true
+      }, 40_000)
+    }
+    const first = await Promise.all(listeners.map(countReceived))
+    for (const device of ['peer0', 'peer2']) far.inside('tc', 'qdisc', 'add', 'dev', device, 'root', 'tbf', 'rate', '250kbit', 'burst', '4kb', 'latency', '400ms')
+    const rates = listeners.map(() => [])
+    for (let second = 0, last = first; second < 10; second++) {
+      await pause(1000)
+      const now = await Promise.all(listeners.map(countReceived))
+      rates.forEach((list, i) => list.push(now[i].audio - last[i].audio))
+      last = now
+    }
+    for (const device of ['peer0', 'peer2']) far.inside('tc', 'qdisc', 'del', 'dev', device, 'root')
+    await pause(2000)
+    for (const [i, p] of listeners.entries()) {
+      const lost = (await countReceived(p)).lost - first[i].lost
+      t.diagnostic(`${p.name} lost ${lost} audio packets, and received in each second: ${rates[i].join(' ')}`)
+      assert.ok(lost <= 0, `${p.name} lost ${lost} audio packets`)
+    }
+  })
+}
