@@ -8,6 +8,7 @@ import { fixTsMls } from './vite.ts-mls.ts';
 export default defineConfig({
   // A page cannot load a worker from another origin, so the frame worker is inlined as a blob.
   resolve: { alias: [{ find: /\/sframe\/worker\?worker$/, replacement: '/sframe/worker?worker&inline' }] },
+  define: { 'import.meta.env.SDK': 'true' },
   plugins: [fixTsMls(), inlineFallbacks(), completePackage()],
   publicDir: false,
   build: {

@@ -48,7 +48,7 @@ const withoutTransforms = () => { delete window.RTCRtpScriptTransform; delete RT
 function failSelfTest() {
   const { postMessage } = Worker.prototype
   Worker.prototype.postMessage = function (message, ...rest) {
-    if (message?.type === 'selfTest') this.dispatchEvent(new ErrorEvent('error'))
+    if (message?.type === 'selfTest') this.dispatchEvent(new MessageEvent('message', { data: { type: 'selfTested', passed: false } }))
     else postMessage.call(this, message, ...rest)
   }
 }

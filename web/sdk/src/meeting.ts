@@ -20,7 +20,7 @@ import type { Action, Link, Lobby, Media, Over, Own, OwnSource, State, Tile } fr
 import { listenForReturn } from '../../src/lib/pageevents';
 import { createStore } from '../../src/lib/store';
 import type { Store } from '../../src/lib/store';
-import { Picture as Shown, nameVideo } from '../../src/lib/meeting/picture';
+import { Picture as Shown } from '../../src/lib/meeting/picture';
 import { TileSizes } from '../../src/lib/meeting/sizes';
 import { keepAwake } from '../../src/lib/meeting/wake';
 import type { ChatLine, Knocker, Participant, Permissions, ReplyTo, Role, ServerEvent } from '../../src/lib/wire';
@@ -489,14 +489,14 @@ export class Meeting {
     const all = tiles(s);
     for (const [key, shown] of this.pictures) {
       const found = this.find(all, key);
-      shown.show(nameVideo(found?.of ?? '', s.encryption), found?.track ?? null);
+      shown.show(found?.of ?? '', found?.track ?? null);
     }
   }
 
   private find(all: readonly Tile[], key: string): { of: string; track: MediaStreamTrack | null } | null {
     const tile = all.find((one) => one.key === key);
     if (!tile?.video) return null;
-    const track = tile.self ? this.media.track('camera') : tile.mid ? (this.stay.peer?.receiver(tile.mid) ?? null) : null;
+    const track = tile.self ? this.media.track('camera') : this.stay.findVideo(tile);
     return { of: tile.video, track };
   }
 }

@@ -49,7 +49,6 @@ async function connectPeers(sending: RTCPeerConnection, receiving: RTCPeerConnec
   // The receiver makes the offer, as the node does.
   const slot = receiving.addTransceiver('video', { direction: 'recvonly' });
   slot.setCodecPreferences(listCodecs(RTCRtpReceiver, mimeType));
-  receiving.ontrack = ({ receiver }) => frames.attachReceiver(receiver, slot.mid ?? '');
   for (const [from, to] of [[sending, receiving], [receiving, sending]] as const) {
     from.onicecandidate = ({ candidate }) => void (candidate && to.addIceCandidate(candidate).catch(() => undefined));
   }
@@ -57,6 +56,9 @@ async function connectPeers(sending: RTCPeerConnection, receiving: RTCPeerConnec
   await sending.setRemoteDescription(receiving.localDescription!);
   const transceiver = sending.getTransceivers()[0]!;
   frames.attachSender(transceiver.sender, slot.mid ?? '', 'camera');
+  frames.attachReceiver(slot.receiver, slot.mid ?? '');
+  frames.setVideoOwners(new Map([[slot.mid ?? '', 'any']]));
+  await frames.confirmTransforms();
   transceiver.direction = 'sendonly';
   await transceiver.sender.replaceTrack(track);
   const answer = await sending.createAnswer();

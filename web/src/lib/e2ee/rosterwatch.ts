@@ -7,13 +7,18 @@ import type { GroupMember, Presence } from './status';
 const graceMs = 15_000;
 /** A longer pause between two calls means that the page did not run. */
 const stallMs = 2000;
-/** The share that counts toward an alarm of the time in which events are queued. The node can keep a client busy. */
+/** The share that counts toward an alarm of the time in which events are queued or late. The node can cause both. */
 const busyShare = 0.25;
+/** After this much of its grace, the client checks whether the event that accounts for a key holder is only late. */
+const overdueMs = 5000;
+
+/** `late` means that the node owes a reply. */
+type SignalingState = 'current' | 'late' | 'interrupted';
 
 interface Account {
   departed: boolean; // from the meeting, not to a breakout room
   graceUsedMs: number;
-  stalledMs?: number; // the part of the used grace that is due to the page itself
+  stalledMs?: number; // the part of the used grace that is due to the page itself, or to its signaling connection
 }
 
 /** A viewer link is a leaf without a session. */
@@ -27,6 +32,7 @@ export class RosterWatch {
   private breakoutsSeenAt = -Infinity;
   private sendsNoCiphertext = false;
   private isBusy = false;
+  private signaling: SignalingState = 'current';
   private chargedAt = 0;
 
   /** Call after each change of the roster or the breakout rooms. */
@@ -65,6 +71,18 @@ export class RosterWatch {
     this.isBusy = isBusy;
   }
 
+  /** Call regularly. An interruption postpones the alarm by its whole length, because the user sees it. */
+  noteSignaling(signaling: SignalingState, now: number): void {
+    this.chargeGrace(now);
+    this.signaling = signaling;
+  }
+
+  /** Reports whether a member's absence is on its way to an alarm. */
+  isOverdue(member: GroupMember): boolean {
+    const account = this.accounts.get(member.participant);
+    return !!account && !this.listed.has(member.participant) && this.isCharged(account) && account.graceUsedMs > overdueMs && this.isExcused(member);
+  }
+
   /** Says where the node places a member or an applicant. `unlisted` contradicts the tree. */
   locate(member: GroupMember, now: number): Presence {
     const { participant, connector } = member;
@@ -80,11 +98,15 @@ export class RosterWatch {
     return departed ? 'leaving' : 'elsewhere';
   }
 
-  /** Reports whether an `unlisted` member would be `leaving` had the page kept up, so that its removal may be queued. */
+  /** Reports whether an `unlisted` member would be `leaving` had the page and its signaling kept up, so that its removal may be queued. */
   isExcused({ participant, connector }: GroupMember): boolean {
     const account = this.accounts.get(participant);
-    if (!account?.departed || (!connector && this.services.has(participant))) return false;
+    if (!account || (!connector && this.services.has(participant))) return false;
     return account.graceUsedMs - (account.stalledMs ?? 0) <= graceMs;
+  }
+
+  private isCharged({ departed }: Account): boolean {
+    return !this.sendsNoCiphertext && (departed || !this.breakoutsOpen);
   }
 
   // Open breakout rooms only stop the clock. The grace returns as slowly as it is used, and only in the roster.
@@ -93,11 +115,12 @@ export class RosterWatch {
     if (this.breakoutsOpen) this.breakoutsSeenAt = now;
     if (elapsed <= 0) return;
     this.chargedAt = now;
+    const share = this.signaling === 'interrupted' ? 0 : this.isBusy || this.signaling === 'late' ? busyShare : 1;
     for (const [id, account] of this.accounts) {
       if (this.listed.has(id)) account.graceUsedMs = Math.max(0, Math.min(account.graceUsedMs, graceMs) - elapsed);
-      else if (!this.sendsNoCiphertext && (account.departed || !this.breakoutsOpen)) {
+      else if (this.isCharged(account)) {
         account.graceUsedMs += elapsed;
-        account.stalledMs = (account.stalledMs ?? 0) + elapsed - Math.min(elapsed, stallMs) * (this.isBusy ? busyShare : 1);
+        account.stalledMs = (account.stalledMs ?? 0) + elapsed - Math.min(elapsed, stallMs) * share;
       }
     }
   }

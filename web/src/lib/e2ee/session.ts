@@ -15,8 +15,8 @@ import { ChatKeys } from './chatkeys';
 import { ConnectorGuard } from './connectorguard';
 import { ConnectorConsent } from './connectors';
 import { securityCode } from './format';
-import type { FrameCrypto, FrameHooks, SlotReport } from './frames';
-import { FrameWatch } from './framewatch';
+import type { FrameCrypto, FrameHooks, Origin, SlotReport } from './frames';
+import { FrameWatch, listSlotOwners } from './framewatch';
 import { Identities } from './identities';
 import type { IdentityProvider } from './identities';
 import { KeyHolders, describeChange } from './keyholders';
@@ -25,6 +25,7 @@ import type { Epoch } from './membership';
 import { Messages } from './messages';
 import type { LeafIdentity, Mls } from './mls';
 import { RosterWatch } from './rosterwatch';
+import { SignalingCheck } from './signalingcheck';
 import type { SendConsent } from './sendconsent';
 import { isWeaker, pinOfPolicy } from './status';
 import type { Alarm, EncryptionUpdate, GroupMember, Pin } from './status';
@@ -58,6 +59,8 @@ export interface SessionHooks {
   unencryptable(source: Source): void;
   /** The session cannot go on and must be replaced by a new one. */
   failed(reason: string): void;
+  /** The same, because the frame worker has failed or does not answer. */
+  workerFailed(reason: string): void;
 }
 
 const historyKey = (mls: Epoch['mls']) => mls.exportSecret('sotto chat history 1', noContext, 16);
@@ -83,6 +86,8 @@ export class EncryptionSession {
   private withholdsCiphertext = false;
   private isCatchingUp = false; // after a stall, a key holder is beyond its grace: nothing is sent, but no alarm is due
   private readonly frameWatch = new FrameWatch();
+  private readonly signalingCheck: SignalingCheck;
+  private stopFollowingSlots: (() => void) | undefined;
   private rosterTimer: ReturnType<typeof setInterval> | undefined;
   private queue: Promise<unknown> = Promise.resolve();
   private state: EncryptionState | null = null; // the latest, without a fallback that the pin forbids
@@ -99,7 +104,10 @@ export class EncryptionSession {
     this.consent = new ConnectorConsent(participant, 'recorder');
     this.streaming = new ConnectorConsent(participant, 'streaming');
     this.telephones = new TelephoneConsents(participant);
-    this.frames = capability.createFrames({ report: (slots) => this.checkFrames(slots), unencryptable: hooks.unencryptable, failed: hooks.failed });
+    this.frames = capability.createFrames({
+      report: (slots) => this.checkFrames(slots), videoChanged: () => store.dispatch({ type: 'receivers' }), unencryptable: hooks.unencryptable, failed: hooks.workerFailed,
+    });
+    this.signalingCheck = new SignalingCheck(hooks.request, () => this.queue.then(() => this.frames.confirmTransforms()));
     this.transitions = new Transitions(this.frames, hooks.sendConsent, () => this.publish());
     hooks.sendConsent.onChange(() => void this.transitions.applySendMode());
     this.identities = new Identities(hooks.identity, room, () => this.enqueue(async () => {})); // the queue publishes the status
@@ -131,7 +139,11 @@ export class EncryptionSession {
 
   /** Call when the store has the reply to `join`. */
   start(state: EncryptionState): void {
-    this.rosterTimer = setInterval(() => this.checkRoster(), rosterCheckMs);
+    this.rosterTimer = setInterval(() => {
+      this.checkRoster();
+      this.checkSignaling();
+    }, rosterCheckMs);
+    this.followSlots();
     this.noteRoster();
     this.enqueue(() => this.follow(state));
     // Another host that is back already may have revoked the viewer link since.
@@ -211,6 +223,7 @@ export class EncryptionSession {
   close(): void {
     this.closed = true;
     clearInterval(this.rosterTimer);
+    this.stopFollowingSlots?.();
     this.transitions.close();
     this.identities.close();
     this.connectors.close();
@@ -401,18 +414,34 @@ export class EncryptionSession {
     void this.transitions.pause(this.withholdsCiphertext);
   }
 
+  // The commit that removes a departed key holder may only be late.
+  private checkSignaling(): void {
+    const { link, encryption } = this.store.get();
+    this.rosterWatch.noteSignaling(link !== 'open' ? 'interrupted' : this.signalingCheck.isRunning ? 'late' : 'current', performance.now());
+    if (encryption.keyHolders.some((holder) => this.rosterWatch.isOverdue(holder))) this.signalingCheck.start();
+  }
+
   private describe(member: GroupMember): GroupMember {
     return this.connectors.certifications.describe(this.identities.describe(member));
   }
 
-  private checkFrames(reports: readonly SlotReport[]): void {
-    const { slots, people, link } = this.store.get();
-    // Without signaling, the slots and the keys may be out of date.
-    // The owners are found by the track, as the tiles and the audio elements find them.
-    const due = this.frameWatch.observe(link === 'open' ? reports : [], (mid) => {
-      const tracks = slots.filter((slot) => slot.mid === mid).map((slot) => slot.track);
-      return people.flatMap((p) => p.tracks.filter((t) => tracks.includes(t.id)).map(({ source }) => ({ participant: p.id, source, connected: p.connected })));
+  private followSlots(): void {
+    let known: Partial<State> = {};
+    this.stopFollowingSlots = this.store.subscribe((state) => {
+      if (state.slots === known.slots && state.people === known.people) return;
+      known = state;
+      const videos = listSlotOwners(state).filter(({ source }) => source === 'camera' || source === 'screen');
+      this.frames.setVideoOwners(new Map<string, Origin>(videos.map((owner) => [owner.mid, owner])));
     });
+  }
+
+  private checkFrames(reports: readonly SlotReport[]): void {
+    const state = this.store.get();
+    const { people, link } = state;
+    const owners = listSlotOwners(state);
+    // Without signaling, the slots and the keys may be out of date.
+    const due = this.frameWatch.observe(link === 'open' ? reports : [], (mid) => owners.filter((owner) => owner.mid === mid), this.signalingCheck.completed);
+    if (this.frameWatch.needsSignalingCheck) this.signalingCheck.start();
     const mids = this.frameWatch.listDroppedSlots();
     if (!this.closed) this.store.dispatch({ type: 'droppedSlots', mids });
     const findName = (participant: string) => people.find((p) => p.id === participant)?.name ?? '';

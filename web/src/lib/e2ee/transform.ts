@@ -2,12 +2,22 @@
 // receivers as an RTCRtpScriptTransform.
 
 import type { Source } from '../wire';
-import type { EpochKeys, FrameCrypto, FrameHooks, SendMode } from './frames';
-import type { Command, TransformOptions, WorkerEvent } from './sframe/messages';
+import { isSameOrigin } from './frames';
+import type { EpochKeys, FrameCrypto, FrameHooks, Origin, SendMode, VideoOwner } from './frames';
+import { waitForPlayout } from './playout';
+import type { Command, TransformOptions, VideoStart, WorkerEvent } from './sframe/messages';
 // An asset in the page; vite.sdk.config.ts inlines it in the SDK.
 import FrameWorker from './sframe/worker?worker';
 
 const SELF_TEST_TIMEOUT_MS = 10_000;
+/** How many seconds the worker may owe one answer. Ticks are counted, so a stall of the page does not use them up. */
+export const MAX_SILENT_SECONDS = 20;
+
+interface VideoSlot {
+  readonly binding: number;
+  readonly owner: VideoOwner;
+  origin: Origin | null;
+}
 
 /**
  * Belongs in the configuration of every RTCPeerConnection whose frames are encrypted. Without it
@@ -24,8 +34,9 @@ export function createFrameCrypto(hooks: FrameHooks): FrameCrypto {
 }
 
 /**
- * Reports false if this browser lacks encoded transforms or fails a known-answer test in a worker. A
- * late answer is no failure: a slow network or CPU must not cost a meeting its encryption.
+ * Reports false if this browser lacks encoded transforms or fails a known-answer test in a worker, or if
+ * the page's policy forbids the SDK's worker. A worker that is late or dies is no such failure: it must
+ * not cost a meeting its encryption.
  */
 export async function frameCryptoWorks(): Promise<boolean> {
   if (typeof RTCRtpScriptTransform !== 'function' && !('createEncodedStreams' in (globalThis.RTCRtpSender?.prototype ?? {}))) return false;
@@ -38,7 +49,8 @@ export async function frameCryptoWorks(): Promise<boolean> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const passed = await new Promise<boolean>((resolve) => {
     timer = setTimeout(() => resolve(true), SELF_TEST_TIMEOUT_MS);
-    worker.onerror = () => resolve(false);
+    // A plain Event means that the script did not load. For the SDK's inlined one, only a policy can cause that.
+    worker.onerror = (event: Event) => resolve(!import.meta.env['SDK'] || event instanceof ErrorEvent);
     worker.onmessage = ({ data }: MessageEvent<WorkerEvent>) => {
       if (data.type === 'selfTested') resolve(data.passed);
     };
@@ -53,8 +65,17 @@ class WorkerFrameCrypto implements FrameCrypto {
   private readonly hooks: FrameHooks;
   private readonly worker: Worker = new FrameWorker();
   private readonly senders: RTCRtpSender[] = []; // the index identifies a sender to the worker
-  private readonly receivers = new WeakSet<RTCRtpReceiver>();
-  private readonly pending: (() => void)[] = [];
+  private readonly receivers = new Map<string, RTCRtpReceiver>(); // by mid
+  private readonly videoSlots = new Map<string, VideoSlot>(); // by mid
+  private readonly pending: (() => void)[] = []; // one for each `done` that the worker owes
+  private readonly attaching: (() => void)[] = []; // one for each `attached` that it owes
+  private readonly watchdog = setInterval(() => this.checkWorker(), 1000);
+  private allAttached: Promise<void> | undefined;
+  private plaintextPlayed: Promise<unknown> | undefined;
+  private oldestOwed: (() => void) | undefined;
+  private silentSeconds = 0;
+  private bindings = 0;
+  private acceptsPlaintext = false;
   private closed = false;
 
   constructor(hooks: FrameHooks) {
@@ -74,9 +95,32 @@ class WorkerFrameCrypto implements FrameCrypto {
   }
 
   attachReceiver(receiver: RTCRtpReceiver, mid: string): void {
-    if (this.receivers.has(receiver)) return;
+    if (this.receivers.get(mid) === receiver) return;
     this.attachTransform(receiver, { mid });
-    this.receivers.add(receiver);
+    this.receivers.set(mid, receiver);
+  }
+
+  /**
+   * WebKit passes frames untouched until a transform has started, and starts it in three tasks: the
+   * worker's `rtctransform` event, one in the page, and one more in the worker. The first round trip
+   * after the event ends behind the second task, and the next one behind the third.
+   */
+  async confirmTransforms(): Promise<void> {
+    await this.allAttached;
+    await this.sendCommand({ type: 'ping' });
+    await this.sendCommand({ type: 'ping' });
+    if (this.closed) throw new Error('confirm transforms: the frame worker has ended');
+  }
+
+  setVideoOwners(owners: ReadonlyMap<string, VideoOwner>): void {
+    for (const mid of new Set([...this.videoSlots.keys(), ...owners.keys()])) {
+      const [before, owner] = [this.videoSlots.get(mid)?.owner ?? null, owners.get(mid) ?? null];
+      if (before === 'any' || owner === 'any' ? before !== owner : (before || owner) && !isSameOrigin(before, owner)) this.bindSlot(mid, owner);
+    }
+  }
+
+  findVideoOrigin(mid: string): Origin | null {
+    return this.videoSlots.get(mid)?.origin ?? null;
   }
 
   setAnswer(sdp: string): Promise<void> {
@@ -94,25 +138,64 @@ class WorkerFrameCrypto implements FrameCrypto {
     return this.sendCommand({ type: 'setSendMode', mode });
   }
 
-  acceptPlaintext(accept: boolean): Promise<void> {
-    return this.sendCommand({ type: 'acceptPlaintext', accept });
+  async acceptPlaintext(accept: boolean): Promise<void> {
+    const applied = this.sendCommand({ type: 'acceptPlaintext', accept });
+    // The last plaintext frame of a sender must not stay on the screen under a closed lock.
+    if (this.acceptsPlaintext && !accept) for (const [mid, { owner }] of this.videoSlots) this.bindSlot(mid, owner);
+    this.acceptsPlaintext = accept;
+    await applied;
+    if (!accept) await this.plaintextPlayed;
   }
 
   /** The transforms stay attached and pass no more frames. Pending and later promises resolve. */
   close(): void {
     this.closed = true;
+    clearInterval(this.watchdog);
     this.worker.terminate();
-    for (const resolve of this.pending.splice(0)) resolve();
+    for (const resolve of [...this.pending.splice(0), ...this.attaching.splice(0)]) resolve();
+  }
+
+  private bindSlot(mid: string, owner: VideoOwner): void {
+    const binding = ++this.bindings;
+    this.hideVideo(mid, binding, owner);
+    void this.sendCommand({ type: 'bindSlot', mid, binding, owner });
+  }
+
+  private hideVideo(mid: string, binding: number, owner: VideoOwner): VideoSlot {
+    const [shown, slot] = [this.findVideoOrigin(mid), { binding, owner, origin: null }];
+    this.videoSlots.set(mid, slot);
+    if (shown) this.hooks.videoChanged?.(null);
+    return slot;
+  }
+
+  private async showVideo(mid: string, { binding, origin, staleTimestamp }: VideoStart): Promise<void> {
+    const bound = this.videoSlots.get(mid);
+    if (bound?.binding !== binding) return;
+    const slot = this.hideVideo(mid, binding, bound.owner);
+    if (staleTimestamp !== undefined) await waitForPlayout(this.receivers.get(mid), staleTimestamp);
+    if (this.closed || this.videoSlots.get(mid) !== slot) return;
+    slot.origin = origin;
+    this.hooks.videoChanged?.(origin);
+  }
+
+  /** Keeps the worker owing an answer, because one that hangs or is killed raises no event. */
+  private checkWorker(): void {
+    if (this.pending.length === 0) void this.sendCommand({ type: 'ping' });
+    const oldest = this.attaching[0] ?? this.pending[0];
+    this.silentSeconds = oldest === this.oldestOwed ? this.silentSeconds + 1 : 0;
+    this.oldestOwed = oldest;
+    if (this.silentSeconds >= MAX_SILENT_SECONDS) this.fail('the frame worker does not answer');
   }
 
   private attachTransform(target: RTCRtpSender | RTCRtpReceiver, options: TransformOptions): void {
     if (typeof RTCRtpScriptTransform === 'function') {
       target.transform = new RTCRtpScriptTransform(this.worker, options);
-      return;
+    } else {
+      // Chromium before 141 has only this predecessor.
+      const { readable, writable } = (target as unknown as { createEncodedStreams(): ReadableWritablePair }).createEncodedStreams();
+      void this.sendCommand({ type: 'attachStreams', options, readable, writable }, [readable, writable]);
     }
-    // Chromium before 141 has only this predecessor.
-    const { readable, writable } = (target as unknown as { createEncodedStreams(): ReadableWritablePair }).createEncodedStreams();
-    void this.sendCommand({ type: 'attachStreams', options, readable, writable }, [readable, writable]);
+    if (!this.closed) this.allAttached = new Promise((resolve) => this.attaching.push(resolve));
   }
 
   private sendCommand(command: Command, transfer: Transferable[] = []): Promise<void> {
@@ -126,6 +209,9 @@ class WorkerFrameCrypto implements FrameCrypto {
   private handleEvent(event: WorkerEvent): void {
     if (this.closed) return;
     if (event.type === 'done') this.pending.shift()?.();
+    else if (event.type === 'attached') this.attaching.shift()?.();
+    else if (event.type === 'videoStarted') void this.showVideo(event.mid, event);
+    else if (event.type === 'plaintextEnded') this.plaintextPlayed = Promise.all([this.plaintextPlayed, waitForPlayout(this.receivers.get(event.mid), event.rtpTimestamp - 1)]);
     else if (event.type === 'report') this.hooks.report(event.slots);
     else if (event.type === 'unencryptable') this.hooks.unencryptable?.(event.source);
     else if (event.type === 'failed') this.fail(event.reason);
@@ -135,8 +221,12 @@ class WorkerFrameCrypto implements FrameCrypto {
 
   private fail(reason: string): void {
     if (this.closed) return;
-    this.close();
-    this.hooks.failed(reason);
+    this.closed = true;
+    try {
+      this.hooks.failed(reason); // first, so that no peer connection outlives the worker
+    } finally {
+      this.close();
+    }
   }
 }
 

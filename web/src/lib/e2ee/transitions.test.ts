@@ -63,6 +63,20 @@ test('plaintext is accepted before it is sent, and the lock returns only when it
   expect(now()).toEqual({ sends: 1, accepts: false, mode: 'encrypted' });
 });
 
+test('the lock stays open until the worker has stopped accepting plaintext', async () => {
+  let confirm!: () => void;
+  const refused = new Promise<void>((resolve) => { confirm = resolve; });
+  const consent = new SendConsent(createStore(initialState('', 'en'), reduce), false);
+  const transitions = new Transitions({ setSendMode: async () => {}, acceptPlaintext: async (accept) => (accept ? undefined : refused) }, consent, () => {});
+  await transitions.entered(1);
+  for (const fallback of [[{ kind: 'whip' as const }], []]) await transitions.follow({ policy: 'preferred', step: 0, phase: 'execute', epoch: 1, fallback });
+  await vi.advanceTimersByTimeAsync(5000);
+  expect(transitions.mode).toBe('fallback');
+  confirm();
+  await vi.advanceTimersByTimeAsync(0);
+  expect(transitions.mode).toBe('encrypted');
+});
+
 test('a new fallback cancels the end of the previous one', async () => {
   const { step, now } = setUp();
   await step('execute', 0, true);

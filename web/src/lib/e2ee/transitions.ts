@@ -23,6 +23,7 @@ export class Transitions {
   private sendEpoch = 0; // never decreases
   private sendsPlaintext = false;
   private acceptsPlaintext = false;
+  private pendingRefusals = 0; // of plaintext, which the worker or a jitter buffer may still pass
   private paused = false;
   private closed = false;
   private drainTimer: Timer | undefined;
@@ -36,7 +37,7 @@ export class Transitions {
   }
 
   get mode(): EncryptionMode {
-    if (this.acceptsPlaintext || this.sendsPlaintext) return 'fallback';
+    if (this.acceptsPlaintext || this.sendsPlaintext || this.pendingRefusals > 0) return 'fallback';
     return this.hasSendKey ? 'encrypted' : 'starting';
   }
 
@@ -66,13 +67,16 @@ export class Transitions {
     await this.applySendMode();
   }
 
-  /** Stops sending and accepting plaintext at once. */
+  /** Stops sending and accepting plaintext at once. The mode changes when that has taken effect. */
   async endPlaintext(): Promise<void> {
     clearTimeout(this.drainTimer);
     this.drainTimer = undefined;
+    const refusals = this.acceptsPlaintext ? 1 : 0;
+    this.pendingRefusals += refusals;
     this.acceptsPlaintext = this.sendsPlaintext = false;
     this.consent.requirePlaintext(null);
     await Promise.all([this.frames.acceptPlaintext(false), this.applySendMode()]);
+    this.pendingRefusals -= refusals;
   }
 
   /** Call when the frame worker has the keys of a new epoch. */

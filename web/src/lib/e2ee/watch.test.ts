@@ -11,7 +11,11 @@ const ben = { participant: 'ben', source: 'camera' } as const;
 function alarmsAfter(...reports: Partial<SlotReport>[]): string[] {
   const watch = new FrameWatch();
   const good: SlotReport = { mid: '1', origin: ann, decrypted: 30, plaintext: 0, forged: 0, replayed: 0, undecryptable: 0 };
-  return reports.flatMap((report) => watch.observe([{ ...good, ...report }], () => [{ ...ann, connected: true }]).map((alarm) => alarm.kind));
+  let checks = 0;
+  return reports.flatMap((report) => {
+    if (watch.needsSignalingCheck) checks++;
+    return watch.observe([{ ...good, ...report }], () => [{ ...ann, connected: true }], checks).map((alarm) => alarm.kind);
+  });
 }
 
 test('isolated bad frames and a rebound slot raise no alarm', () => {
@@ -22,9 +26,20 @@ test('isolated bad frames and a rebound slot raise no alarm', () => {
 test('a pattern raises its alarm', () => {
   expect(alarmsAfter({ forged: 1 }, {}, { forged: 2 })).toEqual(['tampered']);
   expect(alarmsAfter({ replayed: 10 }, {})).toEqual(['replayed']);
-  expect(alarmsAfter({ origin: ben }, { origin: ben }, { origin: ben })).toEqual(['swapped']);
-  expect(alarmsAfter(...Array(3).fill({ origin: { ...ann, source: 'screen' } }))).toEqual(['swapped']);
-  expect(alarmsAfter(...Array(30).fill({ origin: null, decrypted: 0, undecryptable: 30 }))).toEqual(['undecryptable']);
+  expect(alarmsAfter(...Array(6).fill({ origin: ben }))).toEqual(['swapped']);
+  expect(alarmsAfter(...Array(6).fill({ origin: { ...ann, source: 'screen' } }))).toEqual(['swapped']);
+  expect(alarmsAfter(...Array.from({ length: 6 }, (_, i) => ({ origin: { ...ben, participant: `p${i}` } })))).toEqual(['swapped']);
+  expect(alarmsAfter(...Array(33).fill({ origin: null, decrypted: 0, undecryptable: 30 }))).toEqual(['undecryptable']);
+});
+
+test.each([{ origin: ben, decrypted: 30 }, { origin: null, undecryptable: 30 }])('reports like %o raise no alarm while signaling is late', (counts) => {
+  const watch = new FrameWatch();
+  const report: SlotReport = { mid: '1', decrypted: 0, plaintext: 0, forged: 0, replayed: 0, undecryptable: 0, ...counts };
+  const observe = (checks: number) => watch.observe([report], () => [{ ...ann, connected: true }], checks);
+  for (let i = 0; i < 100; i++) expect(observe(7)).toEqual([]);
+  expect(watch.needsSignalingCheck).toBe(true);
+  expect([8, 9, 10].map((checks) => observe(checks).length)).toEqual([0, 0, 1]);
+  expect(watch.needsSignalingCheck).toBe(false);
 });
 
 test('a slot counts as dropped while frames arrive and none is usable', () => {
@@ -32,16 +47,17 @@ test('a slot counts as dropped while frames arrive and none is usable', () => {
   const none: SlotReport = { mid: '1', origin: null, decrypted: 0, plaintext: 0, forged: 0, replayed: 0, undecryptable: 0 };
   const reports = [{ undecryptable: 9 }, { forged: 9 }, { undecryptable: 9, decrypted: 1 }, { undecryptable: 9 }, { undecryptable: 9 }, null];
   expect(reports.map((report) => {
-    watch.observe(report ? [{ ...none, ...report }] : [], () => [{ ...ann, connected: true }]);
+    watch.observe(report ? [{ ...none, ...report }] : [], () => [{ ...ann, connected: true }], 0);
     return watch.listDroppedSlots().join();
   })).toEqual(['', '1', '', '', '1', '']);
 });
 
 test('a participant recovers when all its undecryptable sources decrypt again', () => {
   const watch = new FrameWatch();
+  let checks = 0;
   const observe = (...decrypted: number[]) => {
     const reports = decrypted.map((n, i) => ({ mid: String(i), origin: null, decrypted: n, plaintext: 0, forged: 0, replayed: 0, undecryptable: 1 - n }));
-    watch.observe(reports, (mid) => [{ participant: 'ann', source: mid === '0' ? 'camera' : 'screen', connected: true }]);
+    watch.observe(reports, (mid) => [{ participant: 'ann', source: mid === '0' ? 'camera' : 'screen', connected: true }], checks++);
     return watch.takeRecovered();
   };
   for (let i = 0; i < 40; i++) expect(observe(0, 0)).toEqual([]);
@@ -134,6 +150,18 @@ test('a stall of the page postpones the alarm about a departed member, but does 
   expect(locate(watch, 200_000, 'mallory')).toEqual(['unlisted']);
   watch.noteDeparture('mallory', 300_000);
   expect(watch.isExcused({ participant: 'mallory', name: '' })).toBe(false);
+});
+
+test.each([['late', 45_000], ['interrupted', Infinity]] as const)('%s signaling postpones that alarm, but not the end of sending', (state, alarmAfterMs) => {
+  const [watch, member] = [new RosterWatch(), { participant: 'ben', name: '' }];
+  watch.update(listOf('ben'), false, 0);
+  watch.noteDeparture('ben', 0);
+  watch.update([], false, 0);
+  for (let now = 0; now < 70_000; now += 1000) {
+    watch.noteSignaling(now < 5000 ? 'current' : state, now);
+    expect([watch.locate(member, now), watch.isExcused(member)]).toEqual([now <= 15_000 ? 'leaving' : 'unlisted', now <= alarmAfterMs]);
+    expect(watch.isOverdue(member)).toBe(now > 5000 && now <= alarmAfterMs);
+  }
 });
 
 test('a busy client postpones that alarm to at most a minute', () => {

@@ -82,11 +82,16 @@ export class Peer {
         }
       }
       this.sections.clear();
+      for (const [source, { mid }] of asked) {
+        const transceiver = this.transceiver(mid);
+        if (transceiver) this.hooks.frames?.attachSender(transceiver.sender, mid, source);
+      }
+      // Before this, no new sender has a track, and without the answer no new receiver decodes.
+      await this.hooks.frames?.confirmTransforms();
       for (const [source, section] of asked) {
         const transceiver = this.transceiver(section.mid);
         if (!transceiver) continue;
         this.sections.set(source, section);
-        this.hooks.frames?.attachSender(transceiver.sender, section.mid, source); // before it has a track to send
         await transceiver.sender.replaceTrack(this.hooks.trackFor(source));
         transceiver.direction = 'sendonly';
         transceiver.sender.setStreams?.(this.stream);

@@ -2,8 +2,6 @@
 // anew still has a frame of whom it showed until now: nothing counts as shown
 // before a frame of the new track has come.
 
-import type { EncryptionStatus } from '../e2ee/status';
-
 export class Picture {
   readonly video: HTMLVideoElement;
   private readonly live: (live: boolean) => void;
@@ -31,14 +29,6 @@ export class Picture {
     if ('requestVideoFrameCallback' in this.video) this.video.requestVideoFrameCallback(live);
     else (this.video as HTMLVideoElement).addEventListener('playing', live, { once: true });
   }
-}
-
-/**
- * Names a remote video for `Picture.show`. The name changes when the lock opens or closes, so that
- * the last plaintext frame of a sender does not stay on the screen under a closed lock.
- */
-export function nameVideo(video: string, { mode }: EncryptionStatus): string {
-  return video && (mode === 'fallback' || mode === 'unsupported') ? `${video} plaintext` : video;
 }
 
 /** Shows a track in a video element; null clears it. */

@@ -9,6 +9,7 @@ import { isArchived } from './archive';
 import type { AudioSinks } from './audio';
 import type { ObjectCipher } from '../e2ee/chatkeys';
 import { clientFeatures } from '../e2ee/format';
+import { isSameOrigin } from '../e2ee/frames';
 import { PlainSession } from '../e2ee/plainsession';
 import { SendConsent } from '../e2ee/sendconsent';
 import { EncryptionSession } from '../e2ee/session';
@@ -28,7 +29,7 @@ import { hasPassedAV1Test } from './screencodec';
 import { Signaling, backoff, reconnectDelay, slowLinkTimeoutMs } from './signaling';
 import type { Fields, Lost, RequestType } from './signaling';
 import { isPerson, wantedTracks } from './state';
-import type { Action, OwnSource, Over, State } from './state';
+import type { Action, OwnSource, Over, State, Tile } from './state';
 import type { Store } from '../store';
 import { trace } from '../trace';
 import { Subscriptions } from './subscriptions';
@@ -140,6 +141,12 @@ export class Room {
 
   get peer(): Peer | null {
     return this.peerNow;
+  }
+
+  /** The track that another participant's tile may show. With encryption, null until the frames in it are that participant's. */
+  findVideo({ mid, participant, kind }: Tile): MediaStreamTrack | null {
+    const isOwners = !this.encryption || isSameOrigin(this.encryption.frames.findVideoOrigin(mid), { participant, source: kind === 'screen' ? 'screen' : 'camera' });
+    return mid && isOwners ? this.peerNow?.receiver(mid) ?? null : null;
   }
 
   /** How many offers, resumes and rejoins this client has seen. */
@@ -528,6 +535,13 @@ export class Room {
       failed: (reason) => {
         trace('e2ee session failed', reason);
         if (this.signaling === signaling) void this.rejoin(1000);
+      },
+      workerFailed: (reason) => {
+        trace('frame worker failed', reason);
+        if (this.signaling !== signaling) return;
+        if (this.inVain < seatsInVain) void this.rejoin(1000);
+        else this.over('failed', 'e2ee_worker');
+        for (const source of ['microphone', 'camera', 'screen'] as const) this.publishing.stopUnencryptable(source);
       },
     });
   }

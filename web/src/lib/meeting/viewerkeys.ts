@@ -20,7 +20,7 @@ export type LinkEnd = 'incomplete' | 'unsupported' | 'revoked' | 'disallowed' | 
 export interface ViewerKeysHooks {
   /** The first key has arrived. */
   ready(): void;
-  /** The authenticated name of the video's sender. */
+  /** The authenticated name of the video's sender; empty while the sender changes. */
   sender(name: string): void;
   alarm(kind: ViewerAlarm): void;
   /** Frames can be decrypted again after an alarm about them. */
@@ -53,6 +53,7 @@ export class ViewerKeys {
   private enteredKey = ''; // as it was wrapped
   private readonly unreported = new Set<ViewerAlarm>();
   private failing = 0; // consecutive reports without a decrypted frame
+  private hasFrameAlarm = false; // about those reports
 
   constructor(room: string, fragment: string, hooks: ViewerKeysHooks) {
     this.room = room;
@@ -68,18 +69,20 @@ export class ViewerKeys {
 
   private end(why: LinkEnd): void {
     if (this.closing.signal.aborted) return;
+    this.hooks.ended(why); // first, so that no peer connection outlives the worker
     this.close();
-    this.hooks.ended(why);
   }
 
   private async run(): Promise<LinkEnd> {
     if (!crypto.subtle || !await frameCryptoWorks()) return 'unsupported';
     const link = await ViewerAccess.parse(this.room, /^key(?:=|%3D)([\w-]*)/i.exec(this.fragment)?.[1] ?? '').catch(() => null);
     if (!link || this.closing.signal.aborted) return 'incomplete';
-    const frames = this.frames = createFrameCrypto({ report: (slots) => this.checkFrames(slots), failed: () => this.end('unsupported') });
+    const frames = this.frames = createFrameCrypto({
+      report: (slots) => this.checkFrames(slots), videoChanged: (origin) => this.hooks.sender(origin?.participant ?? ''), failed: () => this.end('unsupported'),
+    });
     this.entered = Math.max(0, recallEpoch(link.id) - 1);
     for (let failures = 0, unknown = 0, outageAt = -Infinity; !this.closing.signal.aborted;) {
-      const [started, before] = [performance.now(), this.entered];
+      const [started, before, wasFailing] = [performance.now(), this.entered, this.failing >= failingReports];
       const { keys, code, detail } = await this.fetchKeys(link.token);
       if (code === 'forbidden') return detail?.includes('no guests') ? 'disallowed' : 'revoked';
       if (code === 'room_closed') return 'ended';
@@ -97,6 +100,8 @@ export class ViewerKeys {
         this.access = { token: link.token, frames };
         this.hooks.ready();
       }
+      // Keys that are only late raise no alarm: the node must have answered since, and without a new key.
+      if (wasFailing && this.failing >= failingReports && !code && this.entered === before) this.raiseFrameAlarm('undecryptable');
       const isProgress = this.entered > before || performance.now() - started > maxRetryMs;
       failures = isProgress ? 0 : failures + 1;
       if (!isProgress) await new Promise((resolve) => setTimeout(resolve, Math.min(failures * retryMs, maxRetryMs) * (0.5 + Math.random() / 2)));
@@ -142,13 +147,19 @@ export class ViewerKeys {
   }
 
   private checkFrames(slots: readonly SlotReport[]): void {
-    const video = slots.find(({ origin }) => origin?.source === 'camera' || origin?.source === 'screen');
-    if (video?.origin) this.hooks.sender(video.origin.participant);
     const total = (count: 'decrypted' | 'forged' | 'undecryptable') => slots.reduce((sum, slot) => sum + slot[count], 0);
-    if (this.failing >= failingReports && total('decrypted') > 0) this.hooks.recovered();
+    if (this.hasFrameAlarm && total('decrypted') > 0) {
+      this.hasFrameAlarm = false;
+      this.hooks.recovered();
+    }
     if (slots.length === 0) return;
     this.failing = total('decrypted') === 0 && total('forged') + total('undecryptable') > 0 ? this.failing + 1 : 0;
-    if (this.failing === failingReports) this.raiseAlarm(total('forged') > 0 ? 'tampered' : 'undecryptable');
+    if (this.failing >= failingReports && total('forged') > 0) this.raiseFrameAlarm('tampered');
+  }
+
+  private raiseFrameAlarm(kind: ViewerAlarm): void {
+    if (!this.hasFrameAlarm) this.raiseAlarm(kind);
+    this.hasFrameAlarm = true;
   }
 
   private raiseAlarm(kind: ViewerAlarm): void {

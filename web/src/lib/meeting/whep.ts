@@ -18,11 +18,14 @@ export interface WhepHooks {
   iceState(state: RTCIceConnectionState): void;
   /** The server has said goodbye. */
   closed(): void;
+  /** Runs when the transceivers have their mids. Nothing is received until it resolves. */
+  prepareReceivers?(answer: string): Promise<void>;
 }
 
 export class Whep {
   readonly pc: RTCPeerConnection;
   private readonly token: string;
+  private readonly hooks: WhepHooks;
   private readonly configuration: RTCConfiguration;
   private url = ''; // of the session
   private answer = '';
@@ -30,6 +33,7 @@ export class Whep {
   /** `configuration` adds to that of the peer connection. */
   constructor(token: string, hooks: WhepHooks, configuration: RTCConfiguration = {}) {
     this.token = token;
+    this.hooks = hooks;
     this.configuration = configuration;
     this.pc = new RTCPeerConnection({ bundlePolicy: 'max-bundle', rtcpMuxPolicy: 'require', ...configuration });
     this.pc.addTransceiver('video', { direction: 'recvonly' });
@@ -62,6 +66,7 @@ export class Whep {
     const iceServers = serversOf(response.headers.get('Link') ?? '');
     if (iceServers.length > 0) this.pc.setConfiguration({ ...this.pc.getConfiguration(), ...this.configuration, iceServers });
     await this.pc.setLocalDescription(offer);
+    await this.hooks.prepareReceivers?.(this.answer);
     await this.pc.setRemoteDescription({ type: 'answer', sdp: this.answer });
   }
 

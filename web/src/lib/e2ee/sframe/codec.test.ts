@@ -10,6 +10,7 @@ import type { Codec } from './layout';
 import type { MediaFrame } from './media';
 import { FrameReceiver } from './receiver';
 import { FrameSender } from './sender';
+import { createOpenGate } from './testing';
 
 interface GoldenFrame extends Pick<MediaFrame, 'type' | 'rtpTimestamp'> { plain: string; encrypted: string }
 
@@ -40,7 +41,7 @@ function createRing(epoch = golden.epoch): KeyRing {
 
 function createSlot(ring = createRing()) {
   const identifier = new CodecIdentifier('receive');
-  const receiver = new FrameReceiver(ring, '0', () => undefined);
+  const receiver = new FrameReceiver(ring, '0', () => undefined, createOpenGate());
   const receive = (frame: GoldenFrame, data: Bytes, metadata: CodecMetadata = {}) =>
     receiver.process({ ...frame, data, codec: identifier.identify({ ...frame, data }, metadata, slotFormats(frame.type)) });
   return { receiver, receive };

@@ -9,6 +9,7 @@ import type { Codec } from './layout';
 import type { MediaFrame } from './media';
 import { FrameReceiver } from './receiver';
 import { FrameSender } from './sender';
+import { createOpenGate } from './testing';
 
 interface GoldenFrame extends Pick<MediaFrame, 'type' | 'rtpTimestamp'> { plain: string; encrypted: string }
 
@@ -26,7 +27,7 @@ function createRing(): KeyRing {
   return ring;
 }
 
-const createReceiver = () => new FrameReceiver(createRing(), '0', () => undefined);
+const createReceiver = () => new FrameReceiver(createRing(), '0', () => undefined, createOpenGate());
 
 describe.each(golden.streams)('$name', ({ codec, source, frames }) => {
   const first = frames[0]!;

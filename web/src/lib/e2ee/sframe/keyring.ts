@@ -2,7 +2,7 @@
 
 import type { Source } from '../../wire';
 import { NO_LEAF } from '../frames';
-import type { EpochKeys, SendMode } from '../frames';
+import type { EpochKeys, Origin, SendMode } from '../frames';
 import type { Bytes } from './bytes';
 import { FrameKey, importBaseKey } from './cipher';
 import { ReplayWindow } from './replay';
@@ -18,11 +18,6 @@ const MAX_EPOCHS_AHEAD = 8;
 export function isVideoKID(kid: number): boolean {
   const source = SOURCES[Math.floor(kid / 2 ** 20)];
   return source === 'camera' || source === 'screen';
-}
-
-export interface Origin {
-  readonly participant: string;
-  readonly source: Source;
 }
 
 /** The state of one KID. */

@@ -1,12 +1,13 @@
-import type { SlotReport } from '../frames';
+import { isSameOrigin, type Origin, type SlotReport } from '../frames';
 import { type Bytes, concatBytes } from './bytes';
 import { parseHeader } from './cipher';
-import { isVideoKID, type KeyRing, type Origin } from './keyring';
+import { isVideoKID, type KeyRing } from './keyring';
 import type { EncryptedUnit, Layout } from './framelayout';
 import { buildMetadata, layouts } from './layout';
 import { KeyFrameRecovery, type MediaFrame } from './media';
 import { encodeRED, parseRED, type RedundantBlock } from './red';
 import type { Arrival } from './replay';
+import type { SlotGate } from './slotgate';
 
 /** How long after its first arrival a frame may come again because a slot was rebound. */
 export const REBIND_GRACE_MS = 2000;
@@ -20,7 +21,6 @@ const FORGED: Outcome = { kind: 'forged' };
 const UNDECRYPTABLE: Outcome = { kind: 'undecryptable' };
 
 const createCounts = () => ({ decrypted: 0, plaintext: 0, forged: 0, replayed: 0, undecryptable: 0 });
-const isSameOrigin = (a: Origin, b: Origin) => a.participant === b.participant && a.source === b.source;
 
 let nextSlot = 0;
 
@@ -30,14 +30,16 @@ export class FrameReceiver {
   private readonly mid: string;
   private readonly slot = nextSlot++;
   private readonly recovery: KeyFrameRecovery;
+  private readonly gate: SlotGate;
   private counts = createCounts();
   private origin: Origin | null = null;
   /** When a recent key frame last came again, as it does from the SFU's key frame cache. */
   private keyFrameRepeatedAt = -Infinity;
 
-  constructor(ring: KeyRing, mid: string, requestKeyFrame: () => void) {
+  constructor(ring: KeyRing, mid: string, requestKeyFrame: () => void, gate: SlotGate) {
     this.ring = ring;
     this.mid = mid;
+    this.gate = gate;
     this.recovery = new KeyFrameRecovery(requestKeyFrame);
   }
 
@@ -55,6 +57,9 @@ export class FrameReceiver {
       this.counts.decrypted++;
       this.origin = outcome.origin;
       data = outcome.data;
+      const isAdmitted = await this.gate.admit(frame, outcome.origin);
+      if (!isAdmitted || this.gate.needsKeyFrame(outcome.origin)) this.recovery.noteDropped(frame);
+      if (!isAdmitted) return null;
     } else if (this.ring.acceptsPlaintext) {
       this.counts.plaintext++;
     } else {
@@ -62,7 +67,9 @@ export class FrameReceiver {
       this.recovery.noteDropped(frame);
       return null;
     }
-    return this.recovery.checkDecodable(frame) ? data : null;
+    if (!this.recovery.checkDecodable(frame)) return null;
+    this.gate.notePassed(frame, outcome.kind === 'decrypted' ? outcome.origin : null);
+    return data;
   }
 
   /** Returns what happened since the previous call; null if no frame was counted. */

@@ -18,7 +18,7 @@ export class FrameSender {
   private readonly ring: KeyRing;
   private readonly recovery: KeyFrameRecovery;
   private readonly sentBlocks: { rtpTimestamp: number; data: Bytes }[] = [];
-  private sentCiphertext = false; // the previous frame
+  private sentPlaintext: boolean | undefined; // the previous frame
   private paused = false; // the previous frame was withheld
   private resumedAt: number | null = null;
   private malformed = 0; // consecutive frames
@@ -36,8 +36,9 @@ export class FrameSender {
     this.paused = this.ring.sendMode === 'nothing';
     this.resumedAt = null;
     // A receiver without keys may have taken ciphertext for a key frame, and would never ask for another.
-    if (plaintext && this.sentCiphertext) this.recovery.noteDropped(frame);
-    this.sentCiphertext = !plaintext;
+    // One with keys decodes no ciphertext on top of plaintext.
+    if (this.sentPlaintext === !plaintext) this.recovery.noteDropped(frame);
+    this.sentPlaintext = plaintext;
     const data = plaintext ? frame.data : await this.encryptFrame(frame, source);
     // Delta frames are sent even before the key frame: they let the SFU request one as well.
     if (data) this.recovery.checkDecodable(frame);

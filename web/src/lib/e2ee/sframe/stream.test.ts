@@ -10,6 +10,8 @@ import { FrameReceiver, REBIND_GRACE_MS } from './receiver';
 import { encodeRED, parseRED } from './red';
 import { ReplayWindow, WINDOW_SIZE } from './replay';
 import { FrameSender, KEY_FRAME_WAIT_MS, MAX_MALFORMED_FRAMES } from './sender';
+import { OWNER_WAIT_MS, SlotGate } from './slotgate';
+import { createOpenGate } from './testing';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
@@ -23,7 +25,7 @@ function createMember(ownLeaf: number) {
   const ring = new KeyRing();
   const requestKeyFrame = vi.fn();
   const sender = new FrameSender(ring, requestKeyFrame);
-  const receiver = new FrameReceiver(ring, '0', requestKeyFrame);
+  const receiver = new FrameReceiver(ring, '0', requestKeyFrame, createOpenGate());
   const addEpoch = (epoch: number) =>
     ring.addEpoch({ epoch, ownLeaf, baseKey: new Uint8Array(16).fill(epoch % 251), senders: new Map([[0, 'ann'], [1, 'bob']]) });
   const send = (frame: MediaFrame) => sender.process(frame, frame.type === 'audio' ? 'microphone' : 'camera');
@@ -38,7 +40,7 @@ const createPair = () => [createMember(0), createMember(1)] as const;
 test('a new key ring sends nothing and accepts no plaintext', async () => {
   const ring = new KeyRing();
   expect(await new FrameSender(ring, vi.fn()).process(audio(), 'microphone')).toBeNull();
-  expect(await new FrameReceiver(ring, '0', vi.fn()).process(audio())).toBeNull();
+  expect(await new FrameReceiver(ring, '0', vi.fn(), createOpenGate()).process(audio())).toBeNull();
 });
 
 test('empty, malformed and unknown frames are not sent', async () => {
@@ -166,7 +168,7 @@ test('repeats from slot rebinding and the key frame cache are replays only after
   const frames = [await ann.encrypt(video('key', 0)), await ann.encrypt(video('delta', 3000))];
   for (const frame of frames) await bob.receiver.process(frame);
   bob.receiver.takeReport();
-  const otherSlot = new FrameReceiver(bob.ring, '1', vi.fn());
+  const otherSlot = new FrameReceiver(bob.ring, '1', vi.fn(), createOpenGate());
   for (const replayed of [undefined, 2]) {
     for (const receiver of [bob.receiver, otherSlot]) {
       for (const frame of frames) expect(await receiver.process({ ...frame, rtpTimestamp: frame.rtpTimestamp + 90_000 })).toBeNull();
@@ -241,4 +243,53 @@ test.each(['opus', 'red'] as const)('DTX in %s sends only the frames that have d
     expect([data === null, ann.sender.takeFailure()]).toEqual([primary.length === 0, false]);
   }
   expect(bob.receiver.takeReport()).toMatchObject({ decrypted: 3, plaintext: 0, forged: 0, replayed: 0, undecryptable: 0 });
+});
+
+const cameraOf = (participant: string) => ({ participant, source: 'camera' as const });
+
+/** A slot of a third member, which has no owner yet. */
+function createSlot() {
+  const { ring } = createMember(2);
+  const [announce, requestKeyFrame] = [vi.fn(), vi.fn()];
+  const gate = new SlotGate(announce);
+  const receiver = new FrameReceiver(ring, '0', requestKeyFrame, gate);
+  const passes = async (frame: MediaFrame | Promise<MediaFrame>) => await receiver.process(await frame) !== null;
+  return { ring, gate, receiver, announce, requestKeyFrame, passes };
+}
+
+test('a slot drops and reports the video of anyone but its owner, and plays all authentic audio', async () => {
+  const [[ann, bob], slot] = [createPair(), createSlot()];
+  expect(await slot.passes(ann.encrypt(video('delta')))).toBe(false);
+  slot.gate.bind(1, cameraOf('ann'));
+  expect(slot.announce.mock.calls).toEqual([[{ binding: 1, origin: cameraOf('ann'), staleTimestamp: undefined }]]);
+  expect(await slot.passes(ann.encrypt(video('key')))).toBe(true);
+  const swapped = slot.passes(bob.encrypt(video('key')));
+  await vi.waitFor(() => expect(slot.receiver.takeReport()?.origin).toEqual(cameraOf('bob')));
+  vi.advanceTimersByTime(OWNER_WAIT_MS);
+  expect([await swapped, await slot.passes(bob.encrypt(video('delta'))), await slot.passes(bob.encrypt(audio()))]).toEqual([false, false, true]);
+});
+
+test('a key frame that overtakes its slots event waits for it', async () => {
+  const [[ann, bob], slot] = [createPair(), createSlot()];
+  slot.gate.bind(1, cameraOf('ann'));
+  for (const frame of [video('key', 9000), video('delta', 3000)]) await slot.passes(ann.encrypt(frame));
+  const early = slot.passes(bob.encrypt(video('key', 12_000)));
+  await vi.waitFor(() => expect(slot.receiver.takeReport()?.origin).toEqual(cameraOf('bob')));
+  slot.gate.bind(2, cameraOf('bob'));
+  expect(await early).toBe(true);
+  expect(slot.announce).toHaveBeenLastCalledWith({ binding: 2, origin: cameraOf('bob'), staleTimestamp: 9000 });
+  expect(slot.requestKeyFrame).not.toHaveBeenCalled();
+});
+
+test.each(['another sender', 'plaintext'])('no delta frame is decoded on top of %s', async (earlier) => {
+  const [[ann, bob], slot] = [createPair(), createSlot()];
+  slot.gate.bind(1, cameraOf('ann'));
+  slot.ring.acceptsPlaintext = earlier === 'plaintext';
+  expect(await slot.passes(earlier === 'plaintext' ? video('key') : ann.encrypt(video('key')))).toBe(true);
+  slot.ring.acceptsPlaintext = false;
+  slot.gate.bind(2, cameraOf('bob'));
+  expect(await slot.passes(bob.encrypt(video('delta', 3000)))).toBe(false);
+  expect([slot.announce.mock.calls.length, slot.requestKeyFrame.mock.calls.length]).toEqual([1, 1]);
+  expect(await slot.passes(bob.encrypt(video('key', 6000)))).toBe(true);
+  expect(slot.announce).toHaveBeenLastCalledWith({ binding: 2, origin: cameraOf('bob'), staleTimestamp: 0 });
 });

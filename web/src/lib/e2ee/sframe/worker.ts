@@ -9,6 +9,7 @@ import type { Command, TransformOptions, WorkerEvent } from './messages';
 import { FrameReceiver } from './receiver';
 import { runSelfTest } from './selftest';
 import { FrameSender } from './sender';
+import { SlotGate } from './slotgate';
 
 const REPORT_INTERVAL_MS = 1000;
 
@@ -32,7 +33,14 @@ const scope = self as unknown as {
 const ring = new KeyRing();
 const receivers = new Set<FrameReceiver>();
 const changedSources = new Map<number, Source>();
+const gates = new Map<string, SlotGate>(); // by mid
 let formatsByMid = new Map<string, Format[]>();
+
+function getGate(mid: string): SlotGate {
+  const gate = gates.get(mid) ?? new SlotGate((start) => scope.postMessage({ type: 'videoStarted', mid, ...start }));
+  gates.set(mid, gate);
+  return gate;
+}
 
 function describeFrame(frame: EncodedFrame, identifier: CodecIdentifier, mid: string): MediaFrame {
   const metadata = frame.getMetadata();
@@ -61,7 +69,8 @@ async function pipeFrames({ options, readable, writable }: Transformer, process:
 async function runTransform(transformer: Transformer): Promise<void> {
   const { options } = transformer;
   if (!('sender' in options)) {
-    const receiver = new FrameReceiver(ring, options.mid, () => void transformer.sendKeyFrameRequest?.().catch(() => undefined));
+    getGate(options.mid).resetDecoder();
+    const receiver = new FrameReceiver(ring, options.mid, () => void transformer.sendKeyFrameRequest?.().catch(() => undefined), getGate(options.mid));
     receivers.add(receiver);
     await pipeFrames(transformer, (frame) => receiver.process(frame));
     receivers.delete(receiver);
@@ -82,6 +91,7 @@ async function runTransform(transformer: Transformer): Promise<void> {
 
 scope.onrtctransform = ({ transformer }) => {
   runTransform(transformer).catch((error: unknown) => scope.postMessage({ type: 'failed', reason: String(error) }));
+  scope.postMessage({ type: 'attached' });
 };
 
 scope.onmessage = ({ data: command }) => {
@@ -94,6 +104,15 @@ scope.onmessage = ({ data: command }) => {
       break;
     case 'acceptPlaintext':
       ring.acceptsPlaintext = command.accept;
+      for (const [mid, gate] of command.accept ? [] : gates) {
+        const rtpTimestamp = gate.takePlaintextAudio();
+        if (rtpTimestamp !== undefined) scope.postMessage({ type: 'plaintextEnded', mid, rtpTimestamp });
+      }
+      break;
+    case 'bindSlot':
+      getGate(command.mid).bind(command.binding, command.owner);
+      break;
+    case 'ping':
       break;
     case 'setSource':
       changedSources.set(command.sender, command.source);

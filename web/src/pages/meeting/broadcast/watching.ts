@@ -3,6 +3,7 @@
 
 import { failureOf } from '../../../lib/api';
 import { AudioSinks } from '../../../lib/meeting/audio';
+import type { FrameCrypto } from '../../../lib/e2ee/frames';
 import { frameCryptoConfiguration } from '../../../lib/e2ee/transform';
 import { switchLanguage } from '../../../ui/i18n';
 import type { Language } from '../../../ui/i18n';
@@ -58,6 +59,15 @@ function restMs(tries: number, asked: number): number {
   return asked || restsMs[Math.min(tries, restsMs.length - 1)]!;
 }
 
+/** Resolves when every frame that a viewer's connection receives must pass the frame worker. */
+function attachReceivers(frames: FrameCrypto, pc: RTCPeerConnection, answer: string): Promise<void> {
+  const transceivers = pc.getTransceivers();
+  void frames.setAnswer(answer);
+  frames.setVideoOwners(new Map(transceivers.map(({ mid }) => [mid ?? '', 'any'])));
+  for (const { mid, receiver } of transceivers) frames.attachReceiver(receiver, mid ?? '');
+  return frames.confirmTransforms();
+}
+
 export class Watching {
   readonly store: Store<WatchState, Partial<WatchState>>;
   readonly video: HTMLVideoElement;
@@ -109,9 +119,10 @@ export class Watching {
     const { room, phase: before } = this.state;
     const still = phase === 'renewing' && before === 'blocked'; // what is said about that stays until there is a connection
     this.set({ phase: still ? before : phase, problem: '', seconds: 0 });
-    const session = new Whep(access?.token ?? (decodeURIComponent(location.hash.slice(1)) || hostToken(room) || ''), {
+    const session: Whep = new Whep(access?.token ?? (decodeURIComponent(location.hash.slice(1)) || hostToken(room) || ''), {
       iceState: (state) => this.session === session && this.recovery?.ice(state),
       closed: () => this.session === session && void this.start('renewing'),
+      prepareReceivers: async (answer) => access && attachReceivers(access.frames, session.pc, answer),
     }, access && frameCryptoConfiguration);
     this.session = session;
     this.recovery = new Recovery({
@@ -128,11 +139,7 @@ export class Watching {
         }
       },
     });
-    session.pc.ontrack = ({ receiver, transceiver }) => {
-      void access?.frames.setAnswer(session.pc.remoteDescription?.sdp ?? '');
-      access?.frames.attachReceiver(receiver, transceiver.mid ?? '');
-      this.play(session);
-    };
+    session.pc.ontrack = () => this.play(session);
     try {
       await session.open(`/whep/${encodeURIComponent(room)}`);
     } catch (e) {

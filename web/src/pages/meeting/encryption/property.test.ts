@@ -102,7 +102,8 @@ class Victim {
     (this.session as EncryptionSession | undefined)?.close();
     const baseKeys = this.baseKeys = new Map();
     const frames: FrameCrypto = {
-      attachSender() {}, attachReceiver() {}, setAnswer: async () => {}, acceptPlaintext: async () => {},
+      attachSender() {}, attachReceiver() {}, confirmTransforms: async () => {}, setVideoOwners() {}, findVideoOrigin: () => null,
+      setAnswer: async () => {}, acceptPlaintext: async () => {},
       addEpoch: async ({ epoch, baseKey }) => void baseKeys.set(epoch, hex(baseKey)),
       setSendMode: async (mode) => {
         this.sendMode = mode;
@@ -112,7 +113,7 @@ class Victim {
     };
     const request = (async (type: string, fields: object) => this.noteRequest({ type, ...fields } as ClientRequest)) as unknown as Signaling['request'];
     this.session = new EncryptionSession({ mls, createFrames: () => frames }, this.store, reply, {
-      request, identity: guest, sendConsent: this.consent, started() {}, unencryptable() {}, failed() {},
+      request, identity: guest, sendConsent: this.consent, started() {}, unencryptable() {}, failed() {}, workerFailed() {},
     });
     this.store.dispatch({ type: 'joined', reply });
     this.session.start(reply.encryption);

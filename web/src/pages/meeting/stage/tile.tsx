@@ -3,7 +3,7 @@
 
 import { render } from 'preact';
 import { memberOf } from '../../../lib/e2ee/status';
-import { Picture, keepPortraitWhole, nameVideo } from '../../../lib/meeting/picture';
+import { Picture, keepPortraitWhole } from '../../../lib/meeting/picture';
 import { findParticipant } from '../../../lib/meeting/rows';
 import type { Blame, State, Tile } from '../../../lib/meeting/state';
 import type { App } from '../app';
@@ -67,7 +67,7 @@ export class TileView {
   update({ people, consent, encryption, own, devices, droppedSlots }: State, tile: Tile, track: MediaStreamTrack | null, weakLink: Blame | null): void {
     const entry = findParticipant(people, tile.participant);
     const withheld = tile.self ? consent.pending.length > 0 : !!entry?.withheld;
-    this.player.show(tile.self ? tile.video : nameVideo(withheld ? '' : tile.video, encryption), track);
+    this.player.show(withheld && !tile.self ? '' : tile.video, track);
     this.video.classList.toggle('mirror', tile.self && !this.app.media.usesRearCamera());
     this.setClasses({ speaking: tile.speaking, pinned: tile.pinned, away: !tile.connected, 'room-system': !!entry?.video });
     const title = formatTileTitle(tile);

@@ -83,8 +83,7 @@ export class TileSet {
     return view;
   }
 
-  private findTrack({ self, mid }: Tile): MediaStreamTrack | null {
-    if (self) return this.app.media.track('camera');
-    return mid ? this.app.room.peer?.receiver(mid) ?? null : null;
+  private findTrack(tile: Tile): MediaStreamTrack | null {
+    return tile.self ? this.app.media.track('camera') : this.app.room.findVideo(tile);
   }
 }

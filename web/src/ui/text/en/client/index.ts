@@ -565,6 +565,8 @@ export default {
   'hint.network': 'Check your network, then try again.',
   'error.interrupted': 'The connection was interrupted.',
   'hint.interrupted': 'Try again in a moment.',
+  'error.e2ee_worker': 'Encryption keeps stopping in this browser.',
+  'hint.e2ee_worker': 'Reload the page, or use another browser.',
   'error.media': 'Could not connect audio and video.',
   'hint.media': 'A firewall may be blocking UDP. Try another network.',
   'error.insecure': 'This page was not opened over HTTPS.',

@@ -566,6 +566,8 @@ export default {
   'hint.network': 'ネットワーク接続を確認して、もう一度お試しください。',
   'error.interrupted': '接続が中断されました。',
   'hint.interrupted': '少し待ってからお試しください。',
+  'error.e2ee_worker': 'このブラウザーでは暗号化の処理が繰り返し停止しています。',
+  'hint.e2ee_worker': 'ページを再読み込みするか、別のブラウザーをお使いください。',
   'error.media': '音声と映像を接続できませんでした。',
   'hint.media': 'ファイアウォールが UDP を遮断している可能性があります。別のネットワークをお試しください。',
   'error.insecure': 'このページは HTTPS で開かれていません。',
