@@ -9,7 +9,7 @@ import { LoadError, lazy } from '../../ui/components/lazy';
 import { t } from '../../ui/i18n';
 import { ChatPanel } from './chat/lazy';
 import { ParticipantPanel } from './participants/lazy';
-import { EncryptionDialog } from './encryption/encryptiondialog';
+import { EncryptionDialog, HostSettings } from './encryption/encryptiondialog';
 import { LeaveDialog } from './leave/leavedialog';
 import type { ViewProps } from './viewprops';
 
@@ -35,7 +35,7 @@ function usePreloadedDialogs({ app, state: { screen, room, role } }: ViewProps):
   const isInRoom = screen === 'preview' || screen === 'meeting';
   const mayManageRoom = isInRoom && Boolean(role === 'host' || app.account.state.user || hostToken(room));
   useLayoutEffect(() => {
-    if (isInRoom) for (const view of [ChatPanel, ParticipantPanel, ...Object.values(secondaryDialogs)]) void view.preload();
+    if (isInRoom) for (const view of [ChatPanel, ParticipantPanel, HostSettings, ...Object.values(secondaryDialogs)]) void view.preload();
     if (mayManageRoom) void Promise.allSettled([import('./recordings/recordingsdialog'), import('./recordings/register'), import('./links/resetdialog')]);
   }, [isInRoom, mayManageRoom]);
 }

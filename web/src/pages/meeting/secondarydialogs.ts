@@ -6,6 +6,7 @@ export { Captions } from './captions/overlay';
 export { CaptionStrip } from './captions/strip';
 export { ChatPanel } from './chat/chatpanel';
 export { BackgroundDialog } from './effects/backgrounddialog';
+export { HostSettings } from './encryption/policy';
 export { NetworkDialog } from './network/networkdialog';
 export { ParticipantPanel } from './participants/participantpanel';
 export { PollPanel } from './polls/pollpanel';

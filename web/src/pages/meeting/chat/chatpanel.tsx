@@ -6,7 +6,7 @@ import { timeline } from '../../../lib/meeting/state';
 import type { ChatLine, Passage } from '../../../lib/meeting/state';
 import { ErrorBoundary } from '../../../ui/components/boundary';
 import { Icon } from '../../../ui/components/icon';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import { isArchived } from '../../../lib/meeting/archive';
 import { SidePanel } from '../screen/sidepanel';
 import type { ViewProps } from '../viewprops';

@@ -6,7 +6,7 @@ import { limits } from '../../../lib/wire';
 import { trimMessage } from '../../../lib/typedtext';
 import { Button, IconButton } from '../../../ui/components/button';
 import { useEventListener } from '../../../ui/hooks';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import { isComposing } from '../../../ui/keyboard';
 import type { ViewProps } from '../viewprops';
 

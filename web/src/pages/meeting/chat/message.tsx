@@ -5,7 +5,8 @@ import { hue } from '../../../ui/components/avatar';
 import { memo } from '../../../ui/components/memo';
 import { MenuButton } from '../../../ui/components/menu';
 import type { MenuEntry } from '../../../ui/components/menu';
-import { clock, t } from '../../../ui/i18n';
+import { clock } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import type { App } from '../app';
 
 interface ChatMessageProps {

@@ -6,13 +6,14 @@ import type { EncryptionStatus } from '../../../lib/e2ee/status';
 import { ErrorBoundary } from '../../../ui/components/boundary';
 import { Dialog } from '../../../ui/components/dialog';
 import { Icon } from '../../../ui/components/icon';
+import { LoadError, lazy } from '../../../ui/components/lazy';
 import { t } from '../../../ui/i18n';
-import { isGuarding } from '../guard';
 import type { ViewProps } from '../viewprops';
 import { IdentityServiceNote } from './identity';
 import { KeyHolders, MembershipLog } from './keyholders';
-import { PolicyForm, StreamPermissions } from './policy';
 import { describeAlarms, describeCauses, explainProtection, summarizeProtection } from './protection';
+
+export const HostSettings = lazy<ViewProps>(() => import('../secondarydialogs').then((module) => module.HostSettings), LoadError);
 
 const tones = { encrypted: '', connector: 'fair', starting: 'fair', fallback: 'fair', alarm: 'poor' } as const;
 
@@ -34,12 +35,7 @@ export function EncryptionDialog({ app, state }: ViewProps): VNode {
         <ErrorBoundary><MembershipLog log={encryption.log} /></ErrorBoundary>
       </div>
       {encryption.mode === 'fallback' && <ErrorBoundary><IdentityServiceNote encryption={encryption} /></ErrorBoundary>}
-      {role === 'host' && (
-        <ErrorBoundary>
-          <PolicyForm app={app} state={state} />
-          {isGuarding(state) && <StreamPermissions app={app} state={state} />}
-        </ErrorBoundary>
-      )}
+      {role === 'host' && <ErrorBoundary><HostSettings app={app} state={state} /></ErrorBoundary>}
     </Dialog>
   );
 }

@@ -7,9 +7,9 @@ import { isRecorder, isTelephone, isWeaker, pinOf } from '../../../lib/e2ee/stat
 import type { EncryptionStatus } from '../../../lib/e2ee/status';
 import type { Guard } from '../../../lib/wire';
 import { Button } from '../../../ui/components/button';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import type { App } from '../app';
-import { allowUnencrypted, refuseUnencrypted } from '../guard';
+import { allowUnencrypted, isGuarding, refuseUnencrypted } from '../guard';
 import { hasViewerLink } from '../viewerlink';
 import type { ViewProps } from '../viewprops';
 
@@ -32,7 +32,11 @@ async function applyPolicy(app: App, choice: Choice): Promise<void> {
   });
 }
 
-export function PolicyForm({ app, state }: ViewProps): VNode {
+export function HostSettings(props: ViewProps): VNode {
+  return <><PolicyForm {...props} />{isGuarding(props.state) && <StreamPermissions {...props} />}</>;
+}
+
+function PolicyForm({ app, state }: ViewProps): VNode {
   const current = state.encryption.pin || state.encryption.policy;
   const [selected, setSelected] = useState<Choice>(current);
   useLayoutEffect(() => setSelected(current), [current]);
@@ -56,7 +60,7 @@ export function PolicyForm({ app, state }: ViewProps): VNode {
 }
 
 /** The unencrypted streams that a guarded meeting accepts. */
-export function StreamPermissions({ app, state }: ViewProps): VNode {
+function StreamPermissions({ app, state }: ViewProps): VNode {
   const toggle = (kind: keyof Guard, input: HTMLInputElement): void => {
     const change = input.checked ? allowUnencrypted : refuseUnencrypted;
     input.checked = !input.checked; // until the server confirms

@@ -13,7 +13,7 @@ import { Icon } from '../../../ui/components/icon';
 import type { IconName } from '../../../ui/components/icon';
 import { memo } from '../../../ui/components/memo';
 import { MenuButton } from '../../../ui/components/menu';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import type { App } from '../app';
 import { summarizeCertification } from '../encryption/certification';
 import { IdentityBadge, describeIdentity } from '../encryption/identity';

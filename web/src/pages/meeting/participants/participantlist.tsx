@@ -11,7 +11,7 @@ import { matchesQuery } from '../../../lib/namesearch';
 import { Icon } from '../../../ui/components/icon';
 import { isShallowEqual } from '../../../ui/components/memo';
 import { useStore } from '../../../ui/hooks';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import type { ViewProps } from '../viewprops';
 import { titleOfRow } from './kinds';
 import { isNonMember, unlistedAccounts } from './membership';

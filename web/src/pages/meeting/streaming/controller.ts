@@ -10,8 +10,7 @@ import type { Text } from '../../../ui/i18n';
 import { TranslatedError } from '../../../ui/translatederror';
 import type { ControllerContext } from '../context';
 import { refuseUnencrypted } from '../guard';
-import { LiveStream, isStreamPresent, watchMs } from './livestream';
-import type { Destination, Layout, StreamHooks, StreamStatus } from './livestream';
+import type { Destination, Layout, LiveStream, StreamHooks, StreamStatus } from './livestream';
 import { findProtection } from './protection';
 
 interface StreamingState {
@@ -41,7 +40,7 @@ export class StreamController {
 
   constructor(app: ControllerContext) {
     this.app = app;
-    app.store.subscribe((state) => this.followMeeting(state));
+    app.store.subscribe((state) => void this.followMeeting(state));
   }
 
   /** Whether the server has listed a destination. */
@@ -110,16 +109,18 @@ export class StreamController {
     }
   }
 
-  private followMeeting(state: State): void {
+  private async followMeeting(state: State): Promise<void> {
     if (state.screen !== 'meeting') return this.detachStream();
     if (this.participant === state.me || !mayControlStream(state)) return;
     this.participant = state.me;
-    this.live ??= this.attachStream();
+    const module = await import('./livestream').catch(() => null); // a guest's first load does not need it
+    if (!module || this.participant !== state.me) return;
+    this.live ??= this.attachStream(module);
     this.live.restore();
     void this.refreshStatus();
   }
 
-  private attachStream(): LiveStream {
+  private attachStream({ LiveStream, isStreamPresent, watchMs }: typeof import('./livestream')): LiveStream {
     const { app } = this;
     const live: LiveStream = new LiveStream({
       state: () => app.state,
@@ -145,11 +146,11 @@ export class StreamController {
   }
 
   private detachStream(): void {
+    this.participant = '';
     if (!this.live) return;
     clearInterval(this.watchTimer);
     this.live.close();
     this.live = null;
-    this.participant = '';
     this.allowedViewers = false;
     this.store.dispatch(initialState);
   }

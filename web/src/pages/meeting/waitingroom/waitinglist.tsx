@@ -6,7 +6,7 @@ import type { Knocker } from '../../../lib/wire';
 import { Avatar } from '../../../ui/components/avatar';
 import { Button, IconButton } from '../../../ui/components/button';
 import { memo } from '../../../ui/components/memo';
-import { t } from '../../../ui/i18n';
+import { t } from '../../../ui/text/dialogs';
 import type { App } from '../app';
 import { admitUnencrypted, causesFallback } from '../guard';
 import { PhoneAvatar } from '../participants/phoneavatar';

@@ -8,7 +8,6 @@ export default {
   'hint.application_token': 'Open the meeting again from the app or website that invited you.',
   'error.not_permitted': 'Your invitation does not allow this.',
   'hint.not_permitted': 'Ask the organizer of the meeting.',
-  'application.readOnly': 'You can read the chat, but not send messages.',
   'application.noCamera': 'You will join without a camera',
   'application.sendOnly': 'Your invitation does not let you see or hear the others.',
 };

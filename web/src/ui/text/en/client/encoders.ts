@@ -3,6 +3,5 @@
 export default {
   'encoder.tile': '{name} ({title})',
   'encoder.knocked': 'The encoder {name} wants to join',
-  'encoder.keys': 'Admitting an encoder gives the stream relay the meeting’s keys. The meeting stays encrypted.',
   'encoder.knocked.encrypted': '{text}. Admitting an encoder gives the stream relay the meeting’s keys.',
 };

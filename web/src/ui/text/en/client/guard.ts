@@ -6,13 +6,5 @@ export default {
   'guard.join': 'Turn off encryption and join',
   'guard.knocked': '{name} wants to join, but cannot use end-to-end encryption',
   'guard.knocked.many': '{count} people are waiting, {unencrypted} without end-to-end encryption',
-  'guard.note': 'No end-to-end encryption',
-  'guard.admit': 'Admit…',
-  'guard.admit.one': 'Admit {name} without end-to-end encryption',
   'guard.admit.others': 'Admit the others',
-  'guard.price': 'Admitting someone without end-to-end encryption turns it off for everyone until they leave. The server can then hear, see and record the meeting.',
-  'guard.allow': 'Unencrypted streams',
-  'guard.allow.publishers': 'Allow unencrypted encoders (WHIP)',
-  'guard.allow.viewers': 'Allow unencrypted viewers (WHEP)',
-  'guard.allow.help': 'For this meeting only. While one is connected, end-to-end encryption is off for everyone.',
 };

@@ -2,7 +2,6 @@
 
 export default {
   'links.reset': 'Reset host and viewer links',
-  'links.reset.note': 'Earlier host and viewer links stop working',
   'links.reset.done': 'The host and viewer links were reset.',
   'access.ended.title': 'Your access to this meeting has ended',
   'access.ended.account-ended': 'Your account, or the account that gave you access, was disabled or deleted.',
@@ -12,8 +11,6 @@ export default {
   'access.ended.membership-ended': 'You are no longer a member of the conversation that this meeting belongs to.',
   'rooms.title': 'Your rooms',
   'rooms.manage': 'Manage room',
-  'rooms.manage.note': 'Replace the invite link, or close the room',
-  'space.nonMember': 'Not a verified member',
   'space.nonMembers': 'Non-members: {count}',
   'error.link_replaced': 'This link has been replaced.',
   'hint.link_replaced': 'Ask the host for the new link.',

@@ -1,16 +1,12 @@
 // Encrypted viewer links, for hosts and for viewers.
 
 export default {
-  'viewerLink.note': 'View only, encrypted',
   'viewerLink.copied': 'Link copied. Anyone with this link can watch until you revoke it or the meeting ends.',
-  'viewerLink.revoke': 'Revoke link',
-  'viewerLink.revoke.ask': 'Revoke the viewer link? All viewers are disconnected. You can then create a new link.',
   'viewerLink.revoked': 'The viewer link was revoked, and the keys were changed.',
   'viewerLink.forbidden': 'The policy of your organization or of this meeting does not allow you to create a viewer link.',
   'viewerLink.ended': 'The viewer link has ended, and its viewers can no longer watch. To continue the broadcast, copy and send a new link.',
   'viewerLink.removed': '{name} can still watch with the viewer link. To prevent that, revoke the link and create a new one.',
   'viewerLink.blocks.recording': '{reason} To record without end-to-end encryption, first revoke the viewer link in the participant list.',
-  'viewerLink.blocks.off': 'To turn off end-to-end encryption, first revoke the viewer link in the participant list.',
   'e2ee.alarm.key': 'A key that was sent to this browser is missing or not authentic. It is not used.',
   'error.viewer_link_zero_trust': 'A Zero-Trust meeting cannot have a viewer link.',
   'hint.viewer_link_zero_trust': 'Create another meeting to broadcast.',

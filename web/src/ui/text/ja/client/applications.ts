@@ -8,7 +8,6 @@ export default {
   'hint.application_token': '招待元のアプリまたはウェブサイトから会議を開き直してください。',
   'error.not_permitted': 'この招待では、この操作は許可されていません。',
   'hint.not_permitted': '会議の主催者にお問い合わせください。',
-  'application.readOnly': 'チャットは閲覧のみ可能です。',
   'application.noCamera': 'カメラなしで参加します',
   'application.sendOnly': 'この招待では、他の参加者の映像と音声は受信できません。',
 } satisfies typeof english;

@@ -3,6 +3,5 @@ import type english from '../../en/client/encoders';
 export default {
   'encoder.tile': '{name}（{title}）',
   'encoder.knocked': 'エンコーダー {name} が参加を希望しています',
-  'encoder.keys': 'エンコーダーの入室を許可すると、配信中継サービスに会議の鍵が渡されます。会議の暗号化は維持されます。',
   'encoder.knocked.encrypted': '{text}。エンコーダーの入室を許可すると、配信中継サービスに会議の鍵が渡されます。',
 } satisfies typeof english;

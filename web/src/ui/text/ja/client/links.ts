@@ -2,7 +2,6 @@ import type english from '../../en/client/links';
 
 export default {
   'links.reset': '主催者・視聴リンクをリセット',
-  'links.reset.note': 'これまでの主催者用リンクと視聴リンクを無効にします',
   'links.reset.done': '主催者用リンクと視聴リンクがリセットされました。',
   'access.ended.title': 'この会議へのアクセス権がなくなりました',
   'access.ended.account-ended': 'あなたのアカウント、またはリンクを発行したアカウントが無効化または削除されました。',
@@ -12,8 +11,6 @@ export default {
   'access.ended.membership-ended': 'この会議が属する会話のメンバーではなくなりました。',
   'rooms.title': 'ルーム一覧',
   'rooms.manage': 'ルームを管理',
-  'rooms.manage.note': '招待リンクの再発行やルームの閉鎖ができます',
-  'space.nonMember': 'メンバーと確認できません',
   'space.nonMembers': 'メンバー以外 {count} 人',
   'error.link_replaced': 'このリンクは再発行により無効になりました。',
   'hint.link_replaced': '主催者に新しいリンクを確認してください。',

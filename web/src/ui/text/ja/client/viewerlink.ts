@@ -1,16 +1,12 @@
 import type english from '../../en/client/viewerlink';
 
 export default {
-  'viewerLink.note': '視聴専用・暗号化',
   'viewerLink.copied': 'リンクをコピーしました。リンクを無効にするか会議が終了するまで、リンクを知っている人は誰でも視聴できます。',
-  'viewerLink.revoke': 'リンクを無効にする',
-  'viewerLink.revoke.ask': '視聴リンクを無効にしますか？すべての視聴者の接続が切れます。その後、新しいリンクを作成できます。',
   'viewerLink.revoked': '視聴リンクを無効にし、鍵を更新しました。',
   'viewerLink.forbidden': '組織またはこの会議のポリシーにより、視聴リンクは作成できません。',
   'viewerLink.ended': '視聴リンクが無効になり、視聴者は配信を見られなくなりました。配信を続けるには、新しいリンクをコピーして共有してください。',
   'viewerLink.removed': '{name} さんは視聴リンクで引き続き視聴できます。防ぐには、リンクを無効にして作成し直してください。',
   'viewerLink.blocks.recording': '{reason}エンドツーエンド暗号化なしで録画するには、先に参加者リストで視聴リンクを無効にしてください。',
-  'viewerLink.blocks.off': 'エンドツーエンド暗号化を無効にするには、先に参加者リストで視聴リンクを無効にしてください。',
   'e2ee.alarm.key': 'このブラウザー宛ての鍵が届いていないか不正なため、使用しません。',
   'error.viewer_link_zero_trust': 'ゼロトラスト会議では視聴リンクを作成できません。',
   'hint.viewer_link_zero_trust': '配信するには、別の会議を作成してください。',
