@@ -17,6 +17,7 @@ type socket struct {
 	written int
 	query   func(fd uintptr)
 	info    unix.TCPInfo
+	unacked int32
 }
 
 // findSocket looks through the wrappers that pass writes on unchanged, which they say with a method Unwrap.
@@ -58,12 +59,11 @@ func (s *socket) limitUnsent(bytes int) {
 
 // measureBacklog returns the zero backlog after an error.
 func (s *socket) measureBacklog() backlog {
-	s.info = unix.TCPInfo{}
+	s.info, s.unacked = unix.TCPInfo{}, 0
 	_ = s.raw.Control(s.query)
 	info := &s.info
-	inFlight := max(0, int64(info.Bytes_sent-info.Bytes_retrans-info.Bytes_acked)) // a SYN may count as acknowledged
 	return backlog{
-		acked: int64(info.Bytes_acked), unacked: inFlight + int64(info.Notsent_bytes), unsent: int(info.Notsent_bytes),
+		acked: int64(info.Bytes_acked), unacked: int64(s.unacked), unsent: int(info.Notsent_bytes),
 		pacingRate: float64(info.Pacing_rate), minRTT: time.Duration(min(info.Min_rtt, info.Rtt)) * time.Microsecond,
 	}
 }
@@ -71,4 +71,6 @@ func (s *socket) measureBacklog() backlog {
 func (s *socket) queryInfo(fd uintptr) {
 	size := uint32(unix.SizeofTCPInfo)
 	_, _, _ = unix.RawSyscall6(unix.SYS_GETSOCKOPT, fd, unix.IPPROTO_TCP, unix.TCP_INFO, uintptr(unsafe.Pointer(&s.info)), uintptr(unsafe.Pointer(&size)), 0)
+	// TCP_INFO does not give this: its count of sent bytes includes those that a local queue has refused.
+	_, _, _ = unix.RawSyscall(unix.SYS_IOCTL, fd, unix.SIOCOUTQ, uintptr(unsafe.Pointer(&s.unacked)))
 }
