@@ -145,7 +145,7 @@ func (p *pathMonitor) leave(ctx context.Context, reason error) {
 	l.abort(reason, false)
 	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
-	_, _ = l.once(ctx, &wire.Leave{}) // without it, the session expires
+	_, _ = l.once(ctx, &wire.Leave{Returning: true}) // without it, the session expires
 	l.abort(reason, true)
 }
 

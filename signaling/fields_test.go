@@ -37,7 +37,7 @@ var checkpointFields = map[string]string{
 	"signaling.sessionTokens":        "oldest unacknowledged |",
 	"signaling.sentToken":            "Serial Seq |",
 	"signaling.roomVacancy":          "state | room applying timer holdsRecording",
-	"signaling.vacancyState":         "UntilMs Serial Position Left Recording |",
+	"signaling.vacancyState":         "UntilMs Serial Position Recording |",
 	"signaling.roomMerge":            "cutOffRegion cutOffAtMs | room found enforced",
 	"signaling.recordingStarter":     "principal | room removed",
 	"credential.Admission":           "Person User AtMs Region CutOff |",

@@ -92,7 +92,6 @@ func TestOutputWaitsForCommit(t *testing.T) {
 			t.Error("a close frame or a LifeEvent was not held")
 		}
 		last := ann.send(&wire.Leave{})
-		advanceClock(reloadGrace)
 		if !isSignalled(m.Done()) {
 			t.Error("the empty meeting is not done")
 		}

@@ -168,7 +168,6 @@ func (sess *Session) departed(why wire.LeftReason) {
 	r.noteLife(LifeEvent{Type: ParticipantLeft, Room: r.id, Who: sess.person(), Why: string(why), For: time.Since(sess.since)})
 	if r.people() == 0 {
 		r.admission.access.noteEmpty(sess, why)
-		r.vacancy.noteEmpty(sess)
 		r.noteLife(LifeEvent{Type: MeetingEnded, Room: r.id})
 	}
 }

@@ -1,6 +1,8 @@
 package signaling
 
 import (
+	"time"
+
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/sdp"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -69,7 +71,9 @@ func (r *room) handleEvent(e sfu.Event) {
 		if e.State == sfu.StateClosed {
 			// Not by this session, or it would have ended before: the client has closed its peer connection. Whether its connection
 			// to us lives or may still be resumed, a transport that is closed never comes back, so this is how the client leaves.
-			go sess.end(ending{reason: wire.LeftLeave, code: wire.CloseExpired, text: "media closed by the client"}) // waited for by Close, through gone
+			time.AfterFunc(r.vacancy.getLeaveWait(sess), func() { // waited for by Close, through gone
+				sess.end(ending{reason: wire.LeftLeave, code: wire.CloseExpired, text: "media closed by the client"})
+			})
 		}
 	case sfu.EventTrackLive:
 		if t := sess.media.track(string(e.Track)); t != nil && !t.Live {

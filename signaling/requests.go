@@ -79,7 +79,7 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 	sess.room.mu.Unlock()
 	switch reply.(type) { // these close the connection, so they follow the reply
 	case *wire.LeaveOK:
-		sess.end(ending{reason: wire.LeftLeave, code: wire.CloseNormal, text: "left"})
+		sess.end(ending{reason: wire.LeftLeave, code: wire.CloseNormal, text: "left", forGood: !f.Request.(*wire.Leave).Returning})
 	case *wire.EndMeetingOK:
 		sess.room.endMeeting(ctx, sess)
 	}

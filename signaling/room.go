@@ -237,6 +237,7 @@ func (r *room) unseat(m *Session, how ending) {
 	r.admission.guard.noteDeparture(m)
 	r.admission.removals.noteDeparture(m)
 	m.departed(reason)
+	r.vacancy.noteDeparture(m, how)
 	r.lobby.updateHosted()
 	if len(r.seated) == 0 && r.lingers != nil {
 		r.lingers.Stop()

@@ -87,6 +87,7 @@ type ending struct {
 	text    string
 	absence int // not 0: only while this absence lasts, so not if the client has come back
 
+	forGood  bool // its user has left, and not its page
 	resuming bool // a new session continues the telephone's call
 }
 
@@ -142,6 +143,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 		s.exit(room)
 		return refusal
 	}
+	room.vacancy.yieldTo(ctx, p)
 	sess := newSession(room, p, name, r.Client, l.remote)
 	sess.transientReactions = r.TransientReactions
 	terms.secret = s.cfg.issueResumeToken(sess.id, terms.bound)
@@ -248,7 +250,6 @@ func (s *Service) authenticate(ctx context.Context, token, pass string, automati
 			return p, nil, refusal
 		}
 	}
-	r.vacancy.yieldTo(ctx, p)
 	return p, r, nil
 }
 

@@ -18,14 +18,19 @@ type RecordingHolder interface {
 	HoldRecording(ctx context.Context, conference string, held bool) error
 }
 
-// recordingEndWait bounds the wait of a new meeting's host for the previous meeting's recording to end.
-const recordingEndWait = 2 * time.Second
+const (
+	// recordingEndWait bounds the wait of a new meeting's host for the previous meeting's recording to end.
+	recordingEndWait = 2 * time.Second
+	// leaveWait is how long the request leave may lag behind the end of its client's media.
+	leaveWait = time.Second
+)
 
 var vacancyFields = []checkpointField{
 	declareRoomField("vacancy", omitZero(asJSON[vacancyState]()), func(r *room) *vacancyState { return &r.vacancy.state }),
 }
 
-// roomVacancy keeps a meeting's recording, chat and polls for reloadGrace after its last participant has left.
+// roomVacancy keeps a meeting's recording, chat and polls for reloadGrace after its last participant has
+// lost its page or its connection.
 // They continue if one of its participants returns with a rejoin token. Newcomers may enter meanwhile, but see
 // neither the chat nor the polls, and do not keep them.
 type roomVacancy struct {
@@ -40,16 +45,31 @@ type roomVacancy struct {
 // vacancyState is in checkpoints.
 type vacancyState struct {
 	UntilMs   int64 `json:"u"`
-	Serial    int64 `json:"n"`           // of the meeting's last rejoin token
-	Position  int64 `json:"p"`           // in the chat log, at the departure
-	Left      bool  `json:"l,omitempty"` // otherwise the meeting was interrupted
+	Serial    int64 `json:"n"` // of the meeting's last rejoin token
+	Position  int64 `json:"p"` // in the chat log, at the departure
 	Recording bool  `json:"r,omitempty"`
 }
 
 func (s vacancyState) isOpen() bool { return s.UntilMs != 0 }
 
-// noteEmpty follows the departure of the last participant. The room's lock is held, and apply must follow.
-func (v *roomVacancy) noteEmpty(last *Session) {
+// getLeaveWait returns how long a session whose media has closed waits for the request that says whether its
+// user has left. The room's lock is held.
+func (v *roomVacancy) getLeaveWait(sess *Session) time.Duration {
+	if r := v.room; sess.link != nil && r.people() == 1 && (r.recording.Active || v.hasText()) {
+		return leaveWait
+	}
+	return 0
+}
+
+func (v *roomVacancy) hasText() bool {
+	return !v.room.chat.log.IsEmpty() || len(v.room.chat.polls.set) > 0
+}
+
+// noteDeparture begins to wait if the last participant may return. The room's lock is held, and apply must follow.
+func (v *roomVacancy) noteDeparture(last *Session, how ending) {
+	if how.forGood || how.reason == wire.LeftRemoved || last.direct || last.principal.isIngest() || last.principal.isStreamOut() || v.room.people() > 0 {
+		return
+	}
 	c := v.room.encryption.connector
 	// Only the host that has admitted a connector can bring it into the next MLS group.
 	v.open(v.room.recording.Active && (c == nil || c.Sponsor == string(last.participant) && last.principal.resumesRecording))
@@ -58,12 +78,12 @@ func (v *roomVacancy) noteEmpty(last *Session) {
 // open begins to wait, if the meeting has anything to lose. The room's lock is held.
 func (v *roomVacancy) open(recording bool) {
 	r, c := v.room, v.room.encryption.connector
-	if v.state.isOpen() || r.closed || !recording && r.chat.log.IsEmpty() && len(r.chat.polls.set) == 0 {
+	if v.state.isOpen() || r.closed || !recording && !v.hasText() {
 		return
 	}
 	v.state = vacancyState{
 		UntilMs: time.Now().Add(reloadGrace).UnixMilli(), Serial: r.admission.successions.takeSerial(), Position: r.chat.log.MarkPosition(),
-		Left: r.admission.access.meeting.phase == meetingLeft, Recording: recording,
+		Recording: recording,
 	}
 	if recording && c != nil {
 		c.awaitReturn(v.state.UntilMs)
@@ -74,9 +94,9 @@ func (v *roomVacancy) open(recording bool) {
 // noteArrival continues the meeting for a participant who returns, and hides it from a newcomer. The room's lock is held.
 func (v *roomVacancy) noteArrival(sess *Session) {
 	r, p := v.room, &sess.principal
-	switch returns := p.rejoined && p.presentedSerial < v.state.Serial; {
+	switch {
 	case !v.state.isOpen():
-	case returns || !v.state.Left && (p.Role == wire.RoleHost || sess.direct || p.isIngest()): // an encoder has no rejoin token
+	case p.rejoined && p.presentedSerial < v.state.Serial:
 		v.state = vacancyState{}
 		if c := r.encryption.connector; c != nil {
 			c.noteReturn()
@@ -87,24 +107,15 @@ func (v *roomVacancy) noteArrival(sess *Session) {
 	}
 }
 
-// yieldTo ends the meeting that everyone has left, before a host starts the next one. It takes the room's lock.
+// yieldTo ends the vacant meeting before a host starts the next one. It takes the room's lock.
 func (v *roomVacancy) yieldTo(ctx context.Context, p Principal) {
 	r := v.room
 	r.mu.Lock()
-	if !v.state.Left || p.Role != wire.RoleHost || p.rejoined {
+	if !v.state.isOpen() || p.Role != wire.RoleHost || p.rejoined {
 		r.mu.Unlock()
 		return
 	}
 	recorded := v.discard()
-	if r.people() == 0 {
-		r.breakouts.setTimer(0)
-		r.breakouts.set.CloseAll()
-		r.metadata = ""
-		if r.broadcast.audience == nil {
-			r.admission.guard.allowed = wire.Guard{}
-			r.broadcast.state = broadcast.State{}
-		}
-	}
 	r.mu.Unlock()
 	if v.apply(); !recorded {
 		return
@@ -145,7 +156,19 @@ func (v *roomVacancy) expire() {
 
 // discard deletes what the vacancy has kept, and reports whether that includes a recording. The room's lock is held.
 func (v *roomVacancy) discard() (recorded bool) {
-	c, s := &v.room.chat, v.state
+	r, c, s := v.room, &v.room.chat, v.state
+	if r.breakouts.set.Active() { // newcomers are in the main room
+		r.breakouts.setTimer(0)
+		r.breakouts.set.CloseAll()
+		r.breakouts.notifyAll()
+	}
+	if r.metadata != "" {
+		r.metadata = ""
+		r.sendToAll(everywhere, &wire.MetadataChanged{})
+	}
+	if r.broadcast.audience == nil && r.people() == 0 {
+		r.admission.guard.allowed, r.broadcast.state = wire.Guard{}, broadcast.State{}
+	}
 	c.log.DeleteBefore(s.Position)
 	c.polls.set = slices.DeleteFunc(c.polls.set, func(p poll.Poll) bool { return c.history[p.ID] < s.Position })
 	v.state = vacancyState{}

@@ -5,19 +5,20 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 func holdRecordings(c *Config) { c.RecordingHolder = c.Media.(*movableMedia).Media }
 
-// withPresenter runs a test after a lone host has started a recording, written a message, made a poll and left.
+// withPresenter runs a test after a lone host has started a recording, written a message, made a poll and begun a reload.
 func withPresenter(t *testing.T, test func(t *testing.T, p *nodePair, pass string)) {
 	inBubble(t, holdRecordings, func(t *testing.T, p *nodePair) {
 		ann := p.member("Ann", true)
 		must[*wire.RecordStartOK](ann, &wire.RecordStart{})
 		must[*wire.ChatOK](ann, &wire.Chat{Text: "agenda"})
 		must[*wire.PollCreateOK](ann, &wire.PollCreate{Text: "lunch?"})
-		must[*wire.LeaveOK](ann, &wire.Leave{})
+		must[*wire.LeaveOK](ann, &wire.Leave{Returning: true})
 		test(t, p, ann.join.Pass)
 	})
 }
@@ -53,7 +54,7 @@ func TestMeetingOutlastsAReload(t *testing.T) {
 		"nothing":  func(*nodePair) {},
 		"takeover": func(p *nodePair) { p.failOver(p.replicate()) },
 		"drain":    func(p *nodePair) { p.move() },
-		"a guest":  func(p *nodePair) { must[*wire.LeaveOK](p.member("Bob", false), &wire.Leave{}) },
+		"a guest":  func(p *nodePair) { must[*wire.LeaveOK](p.member("Bob", false), &wire.Leave{Returning: true}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			withPresenter(t, func(t *testing.T, p *nodePair, pass string) {
@@ -89,6 +90,21 @@ func TestVacantMeetingEnds(t *testing.T) {
 	}
 }
 
+// The end of the media may overtake the request.
+func TestLeavingOnPurposeEndsTheRecording(t *testing.T) {
+	inBubble(t, holdRecordings, func(t *testing.T, p *nodePair) {
+		ann := p.member("Ann", true)
+		must[*wire.RecordStartOK](ann, &wire.RecordStart{})
+		must[*wire.ChatOK](ann, &wire.Chat{Text: "diagnosis"})
+		p.svc.Event(sfu.Event{Conference: p.room, Participant: sfu.ParticipantID(ann.join.Participant), Type: sfu.EventState, State: sfu.StateClosed})
+		advanceClock(leaveWait / 2)
+		must[*wire.LeaveOK](ann, &wire.Leave{})
+		p.wantRecording(false)
+		p.rejoin(ann.join.Pass).wantContent(0, 0)
+		advanceClock(leaveWait)
+	})
+}
+
 func TestNextMeetingInheritsNothing(t *testing.T) {
 	withPresenter(t, func(t *testing.T, p *nodePair, _ string) {
 		host := p.member("Doctor", true)
@@ -117,7 +133,7 @@ func TestRemovalEndsTheRecordingOfAVacantMeeting(t *testing.T) {
 		ann := s.newHost("ann")
 		s.gather(s.center, ann)
 		must[*wire.RecordStartOK](ann.client, &wire.RecordStart{})
-		ann.leave()
+		must[*wire.LeaveOK](ann.client, &wire.Leave{Returning: true})
 		s.center.wantRecording(true)
 		s.removeSubject(s.center, "ann")
 		s.center.wantRecording(false)
@@ -131,7 +147,7 @@ func TestEncryptedRecordingContinuesAfterAReload(t *testing.T) {
 			ann := p.rejoin("", featureRecordingResumption)
 			ann.createGroup()
 			ann.admitConnector()
-			must[*wire.LeaveOK](ann, &wire.Leave{})
+			must[*wire.LeaveOK](ann, &wire.Leave{Returning: true})
 			if advanceClock(10 * time.Second); moves {
 				p.failOver(p.replicate())
 			}

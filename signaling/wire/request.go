@@ -176,7 +176,10 @@ type RecordStop struct{}
 type Restart struct{}
 
 // Leave ends the session immediately. The server replies and closes the WebSocket with code 1000.
-type Leave struct{}
+type Leave struct {
+	// The client may be back soon, as after a reload. A meeting that it leaves last then waits for it.
+	Returning bool `json:"returning,omitempty"`
+}
 
 // Ping checks that the server is reachable. It exists because browsers cannot send WebSocket pings.
 type Ping struct {

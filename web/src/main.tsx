@@ -63,7 +63,7 @@ function startMeeting(entry?: Entry): App {
   addEventListener('popstate', (event) => void app.navigation.traverse(event));
   addEventListener('online', () => app.networkChanged());
   listenForReturn(() => app.room.checkConnection());
-  addEventListener('pagehide', () => app.room.leave());
+  addEventListener('pagehide', () => app.room.leave(true));
   // Browsers block audio until a user gesture.
   listenForGestures(() => app.state.soundBlocked && app.soundOn());
   navigator.mediaDevices?.addEventListener('devicechange', () => void app.devicesChanged());

@@ -5,6 +5,7 @@ package clustertest
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/lab"
@@ -29,7 +30,10 @@ func TestReloadDuringATakeover(t *testing.T) {
 	must.Succeed(t, host.Connected(must.Context(t)), host.StartRecording(must.Context(t)))
 	must.Get(host.Chat(must.Context(t), "the agenda"))(t)
 	owner := m.waitUntilProtected()
-	must.Succeed(t, host.Leave(must.Context(t)), owner.Kill())
+	must.Succeed(t, host.Close())
+	must.WaitFor(t, "the end of the session", func() bool { return readMetric(t, owner, "sotto_signaling_sessions") == 0 })
+	time.Sleep(time.Second) // for the checkpoint; without it, the standby ends the session itself
+	must.Succeed(t, owner.Kill())
 
 	var back *client.Client
 	must.Eventually(t, func() (err error) {

@@ -237,7 +237,10 @@ export class Meeting {
     const { signal } = this.life;
     listenForReturn(() => this.stay.checkConnection(), signal);
     addEventListener('online', () => this.stay.networkChanged(), { signal });
-    addEventListener('pagehide', () => this.leave(), { signal });
+    addEventListener('pagehide', () => {
+      this.stay.leave(true);
+      this.leave();
+    }, { signal });
     navigator.mediaDevices?.addEventListener('devicechange', () => void this.sinks.updateSpeaker(), { signal });
     document.body.append(this.speakers);
     this.publishing.applyToken(''); // the next token may allow more than the last

@@ -554,6 +554,8 @@ export interface RestartRequest {
 /** LeaveRequest ends the session immediately. The server replies and closes the WebSocket with code 1000. */
 export interface LeaveRequest {
   type: "leave";
+  /** The client may be back soon, as after a reload. A meeting that it leaves last then waits for it. */
+  returning?: boolean;
 }
 
 /** EndMeetingRequest ends the meeting for all participants. The room stays open for later meetings. Hosts only. */

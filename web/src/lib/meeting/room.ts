@@ -255,13 +255,13 @@ export class Room {
     });
   }
 
-  /** Gives the seat up. */
-  leave(): void {
+  /** Ends the session. With `returning`, as when the page is unloaded, a meeting that it leaves empty waits. */
+  leave(returning = false): void {
     this.stay++;
     this.inVain = 0;
     this.acceptsFallback = false;
-    this.keepForReturn();
-    this.signaling?.leave();
+    if (returning) this.keepForReturn();
+    this.signaling?.leave(returning);
     this.tearDown();
     this.sendConsent.reset();
   }
@@ -486,11 +486,11 @@ export class Room {
     this.spellings = [...new Set([...this.spellings.includes(reply.room) ? this.spellings : [], this.store.get().room, reply.room])];
     this.keepPass(reply.pass);
     const before = this.store.get();
-    globalThis.addEventListener?.('pagehide', this.keepForReturn);
     const remainder = takeRemainder(reply.room);
     const resumes = this.resumedRecording = remainder.sponsors && reply.recording.active;
     this.recordingKey = resumes ? remainder.recordingKey : null;
-    this.encryption?.chatKeys.restore(remainder.chatKeys, offered?.epoch ?? 0);
+    // Another host may have started the next meeting.
+    if (!reply.roster.some((p) => p.role === 'host' && p.id !== reply.participant)) this.encryption?.chatKeys.restore(remainder.chatKeys, offered?.epoch ?? 0);
     if ((remainder.recorded || (before.screen === 'meeting' && before.recording.active)) && !reply.recording?.active) this.hooks.recordingOver('interrupted', false);
     this.store.dispatch({ type: 'joined', reply });
     if (this.encryption && offered) this.encryption.start(offered);
@@ -515,14 +515,14 @@ export class Room {
   }
 
   // The meeting waits for its last participant, whose keys nobody else has.
-  private readonly keepForReturn = (): void => {
+  private keepForReturn(): void {
     const { room, me, people, recording, encryption } = this.store.get();
     if (!this.peerNow || people.some((p) => p.id !== me && isPerson(p))) return;
     keepRemainder(room, {
       chatKeys: this.encryption?.chatKeys.serialize() ?? new Uint8Array(), recorded: recording.active, recordingKey: this.recordingKey,
       sponsors: recording.active && (this.resumedRecording || encryption.members.some((m) => isRecorder(m) && m.connector?.admittedBy === me)),
     });
-  };
+  }
 
   private encrypt(signaling: Signaling, capability: Capability, reply: JoinOK): EncryptionSession {
     return new EncryptionSession(capability, this.store, reply, {
@@ -732,7 +732,7 @@ export class Room {
     const { link, media, people, me } = this.store.get();
     if (people.some((p) => p.id === me && p.domain)) this.accountRejoin = stay;
     if (link === 'closing') this.signaling?.close();
-    else this.signaling?.leave(); // or the others have the old seat beside the new one until it expires
+    else this.signaling?.leave(true); // or the others have the old seat beside the new one until it expires
     this.keepForReturn();
     this.tearDown();
     if (link !== 'closing') this.store.dispatch({ type: 'link', link: 'rejoining' });
@@ -775,7 +775,6 @@ export class Room {
 
   private tearDown(): void {
     clearTimeout(this.resumeGrace);
-    globalThis.removeEventListener?.('pagehide', this.keepForReturn);
     this.store.dispatch({ type: 'retryIn', seconds: 0 });
     this.lobby?.leave();
     this.lobby = null;

@@ -232,9 +232,9 @@ export class Signaling {
   }
 
   /** Leaves politely: tells the server, also right behind a join or resume without an answer yet, and is gone. */
-  leave(): void {
+  leave(returning = false): void {
     if (this.socket?.readyState === WebSocket.OPEN) {
-      this.socket.send(JSON.stringify({ id: this.nextId++, type: 'leave' }));
+      this.socket.send(JSON.stringify({ id: this.nextId++, type: 'leave', ...(returning && { returning }) }));
     }
     this.close();
   }
