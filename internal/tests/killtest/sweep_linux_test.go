@@ -79,7 +79,7 @@ func (s scenario) sweep(t *testing.T) {
 		t.Run(p.String(), func(t *testing.T) {
 			tr := &tracer{target: p}
 			defer func() {
-				if tr.isKilled() {
+				if tr.died {
 					killed++
 				} else {
 					missed++ // the number of some calls varies, for example with the timing of a background job

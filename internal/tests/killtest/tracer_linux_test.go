@@ -50,6 +50,7 @@ type tracer struct {
 	done    chan struct{} // closed when all traced processes have exited
 	killing chan struct{} // closed before the kill
 	points  []point       // those that the command has reached; valid once done is closed
+	died    bool          // of the kill, which another thread's exit can precede; valid after wait
 }
 
 // start runs a command line. Its temporary files go to the directory tmp in the root.
@@ -172,7 +173,7 @@ func (tr *tracer) wait(t *testing.T) {
 	t.Helper()
 	err := tr.process.AwaitExit(t)
 	<-tr.done
-	if tr.isKilled() && (err == nil || err.Error() != "signal: killed") || !tr.isKilled() && err != nil {
+	if tr.died = err != nil; tr.died && (!tr.isKilled() || err.Error() != "signal: killed") {
 		t.Fatalf("the command has ended with %v; killed by the test: %t", err, tr.isKilled())
 	}
 }
@@ -197,8 +198,8 @@ func TestTracerKillsAtExactlyItsPoint(t *testing.T) {
 		tr := tracer{root: t.TempDir(), target: point{"write file", ordinal}}
 		file := filepath.Join(tr.root, "file")
 		tr.start(t, "env", variable+"="+file, os.Args[0], "-test.run=^"+t.Name()+"$")
-		if tr.wait(t); !tr.isKilled() || len(must.Get(os.ReadFile(file))(t)) != ordinal {
-			t.Errorf("after write %d: killed: %t, with the content %s", ordinal, tr.isKilled(), must.Get(os.ReadFile(file))(t))
+		if tr.wait(t); !tr.died || len(must.Get(os.ReadFile(file))(t)) != ordinal {
+			t.Errorf("after write %d: killed: %t, with the content %s", ordinal, tr.died, must.Get(os.ReadFile(file))(t))
 		}
 	}
 }
