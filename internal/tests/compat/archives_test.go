@@ -30,7 +30,9 @@ func writeAuditArchive(t *testing.T, s *server) string {
 	must.Succeed(t, s.Stop())
 	backdateAuditLog(t, dir, 30*24*time.Hour)
 	must.Succeed(t, s.Configure("kms.audit_keep_days = 7"), s.Start(must.Context(t)), lab.WaitForServices(must.Context(t), s.Node))
-	must.WaitFor(t, "the archive", func() bool { return strings.Contains(s.operate(t, "kms", "audit", "list", "localhost"), "audit.archive") })
+	must.WaitFor(t, "the archive", func() bool {
+		return strings.Contains(s.operate(t, "kms", "audit", "list", "localhost"), "audit.archive")
+	})
 	return encodeJSON(t, filepath.Base(globOne(t, auditarchive.LocateDirectory(dir), "*")))
 }
 
