@@ -11,7 +11,7 @@ import { needsCommit } from './require.mjs'
 
 const server = new Server(embedders)
 const options = { timeout: 300_000 }
-const topics = ['busy', 'chromium', 'chromium-single', 'firefox', 'firefox-single', 'go', 'go-burst']
+const topics = ['busy', 'chromium', 'chromium-single', 'firefox', 'firefox-single', 'go', 'go-burst', 'moved']
 const browsers = {}
 const receivers = []
 let room
@@ -79,5 +79,18 @@ describe('confirmed data messages', { skip: needsCommit(release) }, () => {
       await awaitNumbers(receivers, topic, count)
     }
     for (const receiver of receivers) assert.equal(await receiver.do(() => window.meeting.data.dropped), 0)
+  })
+
+  test('flush does not confirm a message that a takeover has followed', options, async (t) => {
+    const sender = await joinSender(browsers.chromium)
+    t.after(() => sender.close())
+    await sender.do(() => {
+      window.moved = new Promise((resolve) => window.meeting.on('dataClosed', resolve))
+      return window.meeting.data.send('unconfirmed', '')
+    })
+    await promisify(execFile)(server.binary, ['ctl', '-data', server.data, 'node', 'upgrade'])
+    await assert.rejects(sender.do(() => window.moved.then(() => window.meeting.data.flush())), /may have lost/)
+    await sendNumbers(sender, 'moved', 3)
+    await awaitNumbers(receivers, 'moved', 3)
   })
 })

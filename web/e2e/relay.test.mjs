@@ -182,13 +182,13 @@ for (const algorithm of ['cubic', 'bbr']) {
     for (const p of others) listeners.push(await p.browser.person(p.name, link(server, room, p.name, '&camera=off&microphone=off'), {}))
     t.after(() => Promise.all([speaker, ...listeners].map((p) => p.close())))
     for (const p of listeners) {
-      await until(`${p.name} receives 500 kbit/s`, async () => {
+      await until(`${p.name} receives 1 Mbit/s`, async () => {
         const { videoBytes } = await countReceived(p)
         await pause(1000)
         const bytes = (await countReceived(p)).videoBytes - videoBytes
-        assert.ok(bytes > 62_500, `${bytes} bytes in a second`)
+        assert.ok(bytes > 125_000, `${bytes} bytes in a second`)
         return true
-      }, 40_000)
+      }, 60_000)
     }
     const first = await Promise.all(listeners.map(countReceived))
     for (const device of ['peer0', 'peer2']) far.inside('tc', 'qdisc', 'add', 'dev', device, 'root', 'tbf', 'rate', '250kbit', 'burst', '4kb', 'latency', '400ms')
@@ -196,14 +196,14 @@ for (const algorithm of ['cubic', 'bbr']) {
     for (let second = 0, last = first; second < 10; second++) {
       await pause(1000)
       const now = await Promise.all(listeners.map(countReceived))
-      rates.forEach((list, i) => list.push(now[i].audio - last[i].audio))
+      rates.forEach((list, i) => list.push(`${now[i].audio - last[i].audio}/${Math.round((now[i].videoBytes - last[i].videoBytes) / 1000)}`))
       last = now
     }
     for (const device of ['peer0', 'peer2']) far.inside('tc', 'qdisc', 'del', 'dev', device, 'root')
     await pause(2000)
     for (const [i, p] of listeners.entries()) {
       const lost = (await countReceived(p)).lost - first[i].lost
-      t.diagnostic(`${p.name} lost ${lost} audio packets, and received in each second: ${rates[i].join(' ')}`)
+      t.diagnostic(`${p.name} lost ${lost} audio packets, and received these audio packets/kB of video each second: ${rates[i].join(' ')}`)
       assert.ok(lost <= 0, `${p.name} lost ${lost} audio packets`)
     }
   })

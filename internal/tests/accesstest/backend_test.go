@@ -140,6 +140,9 @@ func TestSlowReceiverGetsLaterMessages(t *testing.T) {
 	if alarms := client.EncryptionOf(ben).Status().AlarmCounts; len(alarms) > 0 {
 		t.Errorf("alarms: %v", alarms)
 	}
+	if ann.Close() == nil {
+		t.Error("Close has confirmed the messages that the receiver lost")
+	}
 }
 
 func TestGoBackEndInACluster(t *testing.T) {
